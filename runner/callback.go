@@ -53,8 +53,8 @@ var called struct {
 	threads sync.Pool
 }
 
-// Callback returns a thread for a function that runs outside of a request, such as one that
-// computes the key from a state.
+// Callback returns a thread for a function that runs outside of a request, such as the function
+// that computes an entity's key from its state.
 func Callback() *Thread {
 	t := new(Thread)
 	t.beCallback()
@@ -105,16 +105,18 @@ func (t *Thread) Release() {
 	}
 }
 
-// Uncallable stops the request because the library has called the named method, which reaches
-// another entity. Unlike a panic, the stop takes effect even if package fmt recovers it.
-// Uncallable never returns; its result lets generated code end a function with panic.
+// Uncallable stops the request because the standard library has called the named method, which
+// reaches another entity. Unlike an ordinary panic, the stop takes effect even if package fmt
+// recovers it. Uncallable never returns. It has a result only so that generated code can write
+// `panic(runner.Uncallable(name))`, which Go accepts as the end of a function.
 func Uncallable(method string) any {
 	abortCall(Stop{Code: "Unimplemented", Message: method + " calls other entities: the host library cannot call it"})
 	return nil
 }
 
-// needRequest stops the request if t runs a method that the library has called. action says what
-// the method tries to do.
+// needRequest stops the request if t runs a method that the standard library has called, because
+// such a thread has no access to the request. action says what the method tries to do, for the
+// error message.
 func (t *Thread) needRequest(action string) {
 	if t.called {
 		t.stopWithoutRequest(action)
@@ -202,8 +204,9 @@ func raise(s Stop) {
 // Error of abortPanic panics too, fmt gives up.
 type abortPanic struct{ Stop }
 
-// Error panics if package fmt has recovered e, so that fmt gives up. All other code that recovers e
-// can print it.
+// Error returns the message of the stop, unless package fmt calls it after recovering e. In that
+// case Error panics again, which makes fmt propagate the panic instead of printing it. Any other
+// code that recovers e can print it.
 func (e abortPanic) Error() string {
 	var callers [8]uintptr
 	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
@@ -245,10 +248,12 @@ func goroutine() uint64 {
 	return tracedGoroutine()
 }
 
-// goidIsRight reports whether package goid, which reads the runtime's memory, knows this version of Go.
+// goidIsRight reports whether package goid returns correct numbers with this version of Go. That
+// package reads the runtime's internal data, whose layout can change.
 var goidIsRight = sync.OnceValue(func() bool { return uint64(goid.Get()) == tracedGoroutine() })
 
-// tracedGoroutine is like goroutine, but slow. The stack trace begins with "goroutine 7 [running]:".
+// tracedGoroutine is like goroutine, but slow: it parses the number from a stack trace, which
+// begins with "goroutine 7 [running]:".
 func tracedGoroutine() uint64 {
 	var buf [64]byte
 	text := bytes.TrimPrefix(buf[:runtime.Stack(buf[:], false)], []byte("goroutine "))

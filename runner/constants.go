@@ -22,8 +22,9 @@ import (
 // nameConstant is the name, in place of that of a type, under which an interface value with a constant pointer is encoded.
 const nameConstant = "constant"
 
-// elementName follows the name of a list. It has the digest of an element, and the number of
-// elements with that digest up to and including the element.
+// elementName is the format of the suffix that turns the name of a list into the name of one of its
+// elements. Its operands are the digest of the element, and the number of elements with that digest
+// up to and including the element.
 const elementName = "[%x %d]"
 
 // constants finds places in the memory of a set of package variables.

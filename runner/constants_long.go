@@ -1,6 +1,6 @@
-// This file names the elements of long lists of numbers on demand. The maps of [places] would take
-// hundreds of bytes for each byte of an embedded file. The names are the same either way, because
-// stored processes have them.
+// This file computes the names of the elements of long lists of numbers on demand. Storing those
+// names in the maps of [places] would take hundreds of bytes for each byte of an embedded file.
+// Both ways must give the same names, because stored processes contain the names.
 
 package runner
 
@@ -13,7 +13,7 @@ import (
 	"unsafe"
 )
 
-const longListFrom = 1 << 14 // elements
+const longListFrom = 1 << 14 // the number of elements from which a list is long
 
 // A longList is a long slice of numbers or bools in the memory of package variables.
 type longList struct {
@@ -82,7 +82,8 @@ func (l longList) indexOf(name string) int {
 // indexesByDigest returns the ascending indexes of the elements with each digest.
 func indexesByDigest(list reflect.Value) map[uint64][]uint32 {
 	sum := digest
-	if list.Type().Elem().Kind() == reflect.Uint8 { // bytes recur, and a digest is slow
+	if list.Type().Elem().Kind() == reflect.Uint8 {
+		// There are only 256 different bytes, and computing a digest is slow, so use a table.
 		var sums [256]uint64
 		for b := range sums {
 			sums[b] = digest(reflect.ValueOf(byte(b)))

@@ -30,8 +30,9 @@ type Border struct {
 	lent map[any]reflect.Value
 	loan *loan // of the present call
 	last *lastStack
-	// placeholders maps references and errors to what stands for them, and back. It is nil unless
-	// the present call is that of a pure function.
+	// placeholders maps entity references and errors to the values that a pure function gets in their
+	// place, and maps those values back. It is nil unless the present call is a call of a pure
+	// function.
 	placeholders map[any]reflect.Value
 }
 
@@ -198,7 +199,7 @@ func (b *Border) copier(out bool) *copier {
 func (c *copier) try(to, from reflect.Value) (err error) {
 	defer func() {
 		r := recover()
-		if stop, stopped := TakeStop(); stopped { // in a method such as Error
+		if stop, stopped := TakeStop(); stopped { // a method of the program, such as Error, has stopped
 			r = stop
 		}
 		if r != nil {

@@ -21,8 +21,9 @@ func (b *Border) ShareTypes(types map[string]any) {
 	b.shareRealTypes()
 }
 
-// boxed copies the value in the interface from to the variable to. Outside functions get a value whose real type is not available with the generated
-// type, which has the same fields, tags, and methods for the library.
+// boxed copies the value in the interface from to the variable to. If the real type of the value is
+// not available, outside functions get the value with its generated type. That type has the same
+// fields and tags, and the methods that the standard library calls.
 func (c *copier) boxed(to, from reflect.Value) {
 	if from.IsNil() {
 		return

@@ -54,7 +54,8 @@ func (b *Border) Context(parent context.Context, call Frame) (context.Context, e
 	return ctx, err
 }
 
-// A valuesContext has keys of the program's types, because a server may lack their real types.
+// A valuesContext is a context with values whose keys keep the program's generated types, because a
+// server may lack the real types of the keys.
 type valuesContext struct {
 	context.Context
 	border       Border

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// storableTime returns the same instant with the same offset, in a location that has an encoding.
-// That is the program's location of the same name, or a fixed zone if the program has no such
-// location or other rules for it.
+// storableTime returns the same instant with the same offset, in a location that can be encoded.
+// That is normally the program's location with the same name. It is a fixed zone if the program has
+// no such location, or if the program's location gives a different offset.
 func storableTime(at time.Time) time.Time {
 	moved := at.In(storableLocation(at.Location()))
 	name, offset := at.Zone()
@@ -32,7 +32,7 @@ func storableLocation(loc *time.Location) *time.Location {
 		return loc
 	}
 	ours, err := loadLocation(loc.String())
-	if err != nil || ours == time.UTC { // "Local" outside need not be UTC
+	if err != nil || ours == time.UTC { // "Local" is UTC in the program, but need not be outside
 		return loc
 	}
 	return ours
@@ -44,8 +44,9 @@ func hasOneOffset(at time.Time) bool {
 	return start.IsZero() && end.IsZero()
 }
 
-// libraryError returns a copy of err if its type is in hostErrors, which both sides have in common.
-// It returns nil for other errors, and for those that name a type which the program does not have.
+// libraryError returns a copy of err if its type is in hostErrors. The program and outside
+// functions have those types in common. It returns nil for other errors, and for an incoming error
+// that cannot be encoded, for example because it refers to a type that the program does not have.
 func (c *copier) libraryError(err error) error {
 	v := reflect.ValueOf(err)
 	if hostErrorNames[v.Type()] == "" {

@@ -1,5 +1,6 @@
-// This file finds the real types in the executable: those that the user's packages declare, and
-// from which the generator has made the program's types. See ir.Program.RealTypes.
+// This file finds the real types in the executable. A real type is a type that the user's packages
+// declare, as opposed to the copy of it that the code generator has made for the program. See
+// ir.Program.RealTypes.
 
 package runner
 
@@ -14,8 +15,8 @@ import (
 	"unsafe"
 )
 
-// typelinks returns the unnamed types in the executable, as offsets into sections. Go keeps it for
-// use by other modules; see go.dev/issue/67401.
+// typelinks returns the unnamed types in the executable, as offsets into sections. It is internal
+// to package reflect, but Go keeps it available to go:linkname; see go.dev/issue/67401.
 //
 //go:linkname typelinks reflect.typelinks
 func typelinks() (sections []unsafe.Pointer, offsets [][]int32)
@@ -29,7 +30,7 @@ func typeAt(p unsafe.Pointer) reflect.Type {
 // for them. A name that several types share has the value nil. Each named type is found through
 // its pointer type, which the linker always keeps with it.
 var linkedTypes = sync.OnceValue(func() map[string]reflect.Type {
-	scopeNumber := regexp.MustCompile(`·\d+`) // follows a local type among type arguments
+	scopeNumber := regexp.MustCompile(`·\d+`) // Go's suffix for a local type in type arguments
 	byName := map[string]reflect.Type{}
 	sections, offsets := typelinks()
 	for i, section := range sections {
@@ -75,9 +76,9 @@ func (p *Program) realType(t reflect.Type) reflect.Type {
 	}
 }
 
-// realStruct is like realType for a struct type without a name. The package of its unexported
-// fields is a part of its identity. The compiler appends that to their tags, unless it is the
-// package of the program.
+// realStruct is like realType, for an unnamed struct type. The identity of such a type includes the
+// package of its unexported fields. The compiler records that package at the end of each field's
+// tag, as package:"path", unless it is the package of the program.
 func (p *Program) realStruct(t reflect.Type) reflect.Type {
 	var fields []reflect.StructField
 	for f := range t.Fields() {
@@ -96,7 +97,8 @@ func (p *Program) realStruct(t reflect.Type) reflect.Type {
 	return reflect.StructOf(fields)
 }
 
-// shareRealTypes adds the dynamic types that the source of the server cannot name.
+// shareRealTypes is like ShareTypes for the dynamic types that the server's source code cannot
+// name, such as unexported types. It finds them in the executable.
 func (b *Border) shareRealTypes() {
 	errorTypes := map[string]error{}
 	for ours, d := range b.program.tables().byType {

@@ -205,14 +205,16 @@ func (d *Dec) leave() { d.depth-- }
 // reserve subtracts the memory for n values of size bytes each from the memory that decoding may still allocate, and
 // returns n. It fails if too little memory is left.
 func (d *Dec) reserve(n int, size uintptr) int {
-	if high, low := bits.Mul(uint(max(n, 0)), uint(size)); high > 0 || low > uint(d.budget) { // a division is slow
+	// Multiply with an overflow check, because the usual check by a division is slow.
+	if high, low := bits.Mul(uint(max(n, 0)), uint(size)); high > 0 || low > uint(d.budget) {
 		d.fail("more than %d bytes of memory", maxDecoded)
 	}
 	d.budget -= n * int(size)
 	return n
 }
 
-// unexpectedEnd is an error for panic. A call of [Dec.fail] would prevent inlining.
+// unexpectedEnd returns the error with which callers panic at the end of the input. Calling
+// [Dec.fail] instead would keep the callers from being inlined.
 func (d *Dec) unexpectedEnd() error { return &DecodeError{At: d.i, Why: "unexpected end"} }
 
 func (d *Dec) peek() byte {

@@ -1,4 +1,4 @@
-// This file has fast paths for the small values of which states have many.
+// This file has fast paths for decoding small values that occur often in states.
 
 package runner
 
@@ -10,8 +10,8 @@ import (
 	"unsafe"
 )
 
-// shortText returns the next value without reading it, if it is a text of 1 to 23 bytes. The head of
-// such a text is one byte.
+// shortText returns the bytes of the next value without consuming it, if it is a CBOR text of 1 to
+// 23 bytes. Otherwise it returns nil. The head of such a text is a single byte.
 func (d *Dec) shortText() []byte {
 	n := int(d.peek()) - majorText
 	if n < 1 || n > 23 || d.i+n >= len(d.b) {
@@ -58,13 +58,14 @@ func (d *Dec) shortInteger(into *big.Int) bool {
 }
 
 // isPlainVariable reports whether the next value is the target of a pointer that is neither nil nor
-// shared, and need not be remembered for another reading.
+// shared, and the decoder need not record the new variable for a second pass over the input.
 func (d *Dec) isPlainVariable() bool {
 	next := d.peek()
 	return next != simpleNull && next&0xe0 != majorTag && d.made == nil
 }
 
-// plainVariable is like [Dec.pointer] for such a value, which has the type t.
+// plainVariable is a fast path of [Dec.pointer] for a value of type t for which isPlainVariable is
+// true.
 func (d *Dec) plainVariable(t reflect.Type, c *Codec) unsafe.Pointer {
 	d.enter()
 	d.reserve(1, t.Size())

@@ -40,9 +40,10 @@
 //
 // Values are copied when they cross an invocation: arguments, results, the values of panics and the states of new
 // entities. Each of these is copied as one graph by encoding and decoding it, so aliases within it survive.
-// References are values, and package-level error variables keep their identity. Slices in a copy, and in a state that
-// was just loaded, have no capacity beyond their length. The exception is a loaded slice whose element type is in
-// Program.Capacities, because the program can observe its capacity.
+// References are values, and package-level error variables keep their identity. Slices in a copy,
+// and in a state that was just loaded, have no capacity beyond their length. The exception is a
+// loaded slice whose element type is in Program.Capacities, because the program can observe its
+// capacity.
 //
 // # Panics
 //

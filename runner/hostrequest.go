@@ -1,4 +1,4 @@
-// This file encodes the http.Request that an error of an SDK holds in order to print it.
+// This file encodes an http.Request. The errors of some SDKs hold a request in order to print it.
 //
 // Only the request line and the host are stored, because the header has credentials and the body is
 // a stream. The compiler warns if a program uses the other parts.
@@ -15,8 +15,8 @@ const requestFormat = 1
 
 var requestTexts = []string{"Method", "Host", "Proto"}
 
-// httpRequest returns what p points to, and reports whether that is an http.Request. Programs
-// without one need not link its package.
+// httpRequest returns the value that p points to, and reports whether it is an http.Request. It
+// compares names instead of types, so that programs without such a value need not link net/http.
 func httpRequest(p any) (reflect.Value, bool) {
 	v := reflect.ValueOf(p).Elem()
 	return v, v.Type().Name() == "Request" && v.Type().PkgPath() == "net/http"

@@ -145,8 +145,9 @@ func marshalsItself(ty reflect.Type) bool {
 		ty.Implements(reflect.TypeFor[encoding.TextAppender]())
 }
 
-// hasJSONKeys reports whether package json can write all keys of the map m. It assumes that of
-// keys with a method, which must not run twice.
+// hasJSONKeys reports whether package json can write all keys of the map m. It finds out by
+// marshaling the keys. If the key type has a marshaler, it returns true without trying, because the
+// marshaler must not run twice.
 func hasJSONKeys(m reflect.Value) bool {
 	if marshalsItself(m.Type().Key()) || !m.CanInterface() {
 		return true

@@ -1,8 +1,10 @@
-// This file holds lists in pages that the field of a state only points to. In a language such as
-// Python, all names for a list see an append, so a list is a pointer to a slice.
+// This file stores a list in pages when the field of a state is only a pointer to the list. In a
+// language such as Python, an append is visible through all variables that refer to the list, so a
+// list is represented as a pointer to a slice.
 //
-// While such a list is in pages, no other pointer leads to the slice: generated code calls [Whole]
-// before it copies the pointer, and a slice that two pointers lead to never moves to pages.
+// While such a list is stored in pages, the field is the only pointer to the slice. Two rules
+// ensure this: generated code calls [Whole] before it copies the pointer, and a slice that two
+// pointers lead to is never moved to pages.
 
 package runner
 

@@ -49,7 +49,8 @@ func (t *Thread) refill(steps, bytes int64) {
 // askMeter stops the request unless its meter lets it continue.
 func (t *Thread) askMeter() {
 	if !t.meter.Refill() {
-		t.stop(Stop{Code: "Conflict", at: "?"}) // the outcome is discarded, and finding the position is slow
+		// Give no source position: the outcome is discarded, and finding the position is slow.
+		t.stop(Stop{Code: "Conflict", at: "?"})
 	}
 }
 

@@ -135,7 +135,7 @@ func findPlace(pkg string, raised bool, user func(file string) string) string {
 			raised = false
 		case isDriver(f.Function):
 			return "" // the frames below belong to the driver
-		case strings.HasPrefix(f.Function, pkg+".sfcPure"): // it only passes on a pure call
+		case strings.HasPrefix(f.Function, pkg+".sfcPure"): // a generated wrapper of a pure call
 		case !raised && packageOf(f.Function) == pkg:
 			if file := user(f.File); file != "" {
 				return fmt.Sprintf("%s:%d", file, f.Line)

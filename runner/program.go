@@ -44,8 +44,8 @@ type Program struct {
 	Path string
 	// Symbols has a line for each function of the user's source: its generated name, its own name and its file, separated by tabs.
 	Symbols []string
-	// Strict says that requests must give all values, and null only for declared pointer types; see
-	// ir.Program.
+	// Strict says that requests must give all values, and may give null only for declared pointer
+	// types; see ir.Program.
 	Strict bool
 
 	once  sync.Once
@@ -130,11 +130,14 @@ type Callee struct {
 // Func returns the function with the given name, or nil if the program has none with a frame.
 func (p *Program) Func(name string) *Func { return p.tables().byName[name] }
 
-// IsRecorded reports whether the outcome of a request for f is recorded, so that the request does not run again when its
-// client repeats it. err is the error with which the request ended, or nil. A read-only request may run again, and so may
-// one that failed because an entity could not be loaded or stored. The event of a webhook cannot be sent with a new id, so it may run
-// again after any failure except an error that f has returned. The consumer of a topic stores its
-// own position, and needs no record.
+// IsRecorded reports whether the outcome of a request for f is recorded, so that the request does
+// not run again when its client repeats it. err is the error with which the request ended, or nil.
+//
+// A read-only request may run again, and so may one that failed because an entity could not be
+// loaded or stored. The event of a webhook cannot be sent with a new id, so it may run again after
+// any failure except an error that f has returned. The outcome of a topic's consumer is never
+// recorded: the consumer stores its position in the topic, which already keeps it from running
+// twice.
 func (f *Func) IsRecorded(err *Error) bool {
 	if f.Consumer || f.Webhook && err != nil && err.Code != "Application" {
 		return false

@@ -1,9 +1,12 @@
 // This file decodes some fields of a state, for queries.
 //
-// The wanted fields are copied into a smaller map, which the type's own decoder reads. A wanted
-// field may refer to memory that an unwanted field defines, as Balance does after
-// `l.Balance = l.Terms.Principal`. In such a case the smaller map stands behind a copy of the state,
-// in which all shareable values count as skipped, so the decoder reads them on demand.
+// The encodings of the wanted fields are copied into a smaller CBOR map, which the type's own
+// decoder then reads.
+//
+// A wanted field may refer to shared memory that is encoded within an unwanted field, as Balance
+// does after `l.Balance = l.Terms.Principal`. In that case the decoder's input is a copy of the
+// state followed by the smaller map. All shareable values in the copy are marked as skipped, so the
+// decoder reads them only when the smaller map refers to them.
 
 package runner
 
@@ -13,9 +16,9 @@ import (
 )
 
 // Projection returns a function that decodes the given fields of a state, and may leave the other
-// fields zero. The result is only for reading.
-// The function returns nil if the state must be decoded whole, because
-// it needs a migration or may be damaged, for example. It is not safe for concurrent use.
+// fields zero. The decoded state must not be modified. The function returns nil if the state must
+// be decoded whole, for example because it needs a migration or may be damaged. The function is not
+// safe for concurrent use.
 func (p *Program) Projection(ty *EntityType, fields []string) func(root []byte, pages Pages) any {
 	x := &projection{p: p, ty: ty, wanted: fields, input: Enc{limit: maxEncoded}}
 	for f := range reflect.TypeOf(ty.New()).Elem().Fields() {
@@ -29,15 +32,18 @@ func (p *Program) Projection(ty *EntityType, fields []string) func(root []byte, 
 type projection struct {
 	p  *Program
 	ty *EntityType
-	// A stored field in neither list is kept, since it may have the earlier name of a wanted field.
+	// A stored field that is in neither list is kept, since its name may be the former name of a
+	// wanted field.
 	wanted, unwanted []string
 
 	// Memory that is used again for each state.
-	dec       Dec
-	stored    []storedField // of the previous state, in their order
-	pairs     []byte
-	input     Enc
-	shareable []int // the offset of each shareable value in the state, or ^n for the offset n in pairs
+	dec    Dec
+	stored []storedField // of the previous state, in their order
+	pairs  []byte
+	input  Enc
+	// shareable has the offset of each shareable value in the state. For a value that was copied to
+	// the offset n in pairs, it has ^n.
+	shareable []int
 }
 
 type storedField struct {
@@ -45,8 +51,9 @@ type storedField struct {
 	isWanted, isUnwanted bool
 }
 
-// field describes the field with the index at in a state. Most states of a type have the same
-// fields in the same order, so field seldom has to search for the name.
+// field returns the description of the stored field with the given name, which is at the index at
+// in the state. Most states of a type have the same fields in the same order, so the description
+// from the previous state can usually be reused.
 func (x *projection) field(at int, name []byte) storedField {
 	if at < len(x.stored) && x.stored[at].name == string(name) {
 		return x.stored[at]
@@ -69,7 +76,8 @@ func (x *projection) decode(root []byte, pages Pages) (state any) {
 	return state
 }
 
-// narrow replaces the input of d with the smaller map. It reads nothing behind the last wanted field.
+// narrow replaces the input of d with the smaller map. It stops reading the state after the last
+// wanted field.
 func (x *projection) narrow(d *Dec) {
 	x.pairs, x.shareable, x.input.buf = x.pairs[:0], x.shareable[:0], x.input.buf[:0]
 	kept, refers := 0, false
@@ -104,8 +112,9 @@ func (x *projection) narrow(d *Dec) {
 	d.i = head
 }
 
-// number gives each shareable value the number that it has in the whole state. A value in a kept field
-// counts only at its new place, so it is decoded once.
+// number registers the shareable values with d, so that each has the same number as in the whole
+// state. A value in a kept field is registered only at its place in the smaller map, so it is
+// decoded only once.
 func (x *projection) number(d *Dec) {
 	for _, start := range x.shareable {
 		if start < 0 {
@@ -116,8 +125,9 @@ func (x *projection) number(d *Dec) {
 	}
 }
 
-// skip is like [Dec.Skip], but checks nothing, which makes it several times as fast. It reports
-// whether the value refers to a shareable value. [Dec.run] recovers an index beyond the input.
+// skip is like [Dec.Skip], but validates nothing, which makes it several times as fast. It reports
+// whether the skipped value refers to a shareable value. On truncated input it panics with an index
+// out of range, which [Dec.run] recovers.
 func (x *projection) skip(d *Dec) (refers bool) {
 	b, i := d.b, d.i
 	for left := 1; left > 0; left-- {

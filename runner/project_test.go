@@ -18,7 +18,8 @@ func TestProjection(t *testing.T) {
 		}
 		return v
 	}}
-	root := []byte("\xa4" + "aA\xd8\x1c\x01" + "aB\x19\x01\x00" + "aC\xd8\x1d\x00" + "cOld\x03") // C is A
+	// The field C is encoded as a reference to the value of A.
+	root := []byte("\xa4" + "aA\xd8\x1c\x01" + "aB\x19\x01\x00" + "aC\xd8\x1d\x00" + "cOld\x03")
 	p := &Program{}
 	for field, want := range map[string]*state{"A": {A: new(1)}, "B": {B: new(256)}, "C": {C: new(1)}, "New": {New: new(3)}} {
 		decode := p.Projection(ty, []string{field})

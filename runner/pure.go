@@ -1,9 +1,10 @@
 // This file calls the functions with the directive //sfc:pure, which are plain Go.
 //
-// Such a call has the encodings of an outside call: the arguments are a frame, and the answer has
-// the results and the writes; see answer.go. But the thread waits for the answer within its
-// transaction. The function shares no memory with the thread, so it can run in a child process,
-// and the thread can abandon it at any time. pure_serve.go is the other side.
+// A pure call is encoded like a call of an outside function: the arguments are a frame, and the
+// answer has the results and the writes to the arguments; see answer.go. Unlike for an outside
+// call, the thread waits for the answer within its transaction. The function shares no memory with
+// the thread, so it can run in a child process, and the thread can abandon it at any time.
+// pure_serve.go has the side that runs the function.
 
 package runner
 
@@ -36,35 +37,39 @@ type PureFuncs struct {
 	border atomic.Pointer[Border]
 }
 
-// A PureCall describes the calls of a pure function that may write through the same arguments.
+// A PureCall describes the calls of one pure function. If the calls of a function differ in which
+// arguments they may write through, there is a PureCall for each variant.
 type PureCall struct {
 	Frame FrameType // without the function Step
-	// Writes has a letter for each argument: W if the function may write to all memory that the
-	// argument leads to, w if only to the memory that it refers to directly, and - if to none.
+	// Writes has a letter for each argument: W if the function may write to all memory that is
+	// reachable from the argument, w if it may write only to the memory that the argument refers to
+	// directly, and - if it may not write through the argument.
 	Writes string
 }
 
 // PureLinks connects [PureFuncs] with the user's packages.
 type PureLinks struct {
-	Funcs      []any            // for each of PureFuncs.Calls
+	Funcs      []any            // the function for each element of PureFuncs.Calls
 	Errors     map[string]error // as for NewBorder
 	Variables  map[string]any   // as for Border.Share
 	ErrorTypes map[string]error
 	Types      map[string]any // as for Border.ShareTypes
 	Anchors    []func()       // see ir.Program; nothing calls them
-	// Isolated says that the functions run in child processes. Otherwise a fatal error in one of
-	// them ends this process.
+	// Isolated says that the functions run in child processes. Otherwise a fatal error in a pure
+	// function ends this process.
 	Isolated bool
 }
 
 const (
 	stepTime  = 50 * time.Nanosecond
 	pureSteps = 2000 // the cost of a call, without that of its data
-	// freePureTime is the time that pureSteps covers. It is generous, so that the steps of short
-	// calls do not depend on the machine, and a journal with such calls can be replayed. But many
-	// such calls must not take far longer than one call that uses up all steps.
+	// freePureTime is how long a call may run without costing more than pureSteps. It is generous, so
+	// that the cost of a short call does not depend on the machine's speed, and a journal with such
+	// calls can be replayed. It must not be much larger, or a request with many short calls could run
+	// far longer than a request with one call that uses up all steps.
 	freePureTime = 3 * pureSteps * stepTime
-	// decodedPerByte estimates the memory that a byte of an answer becomes.
+	// decodedPerByte estimates how many bytes of memory each byte of an answer takes once it is
+	// decoded.
 	decodedPerByte = 4
 )
 
@@ -74,7 +79,7 @@ func (f *PureFuncs) Call(t *Thread, i int, args, results []any) {
 	isInitial := border == nil
 	if isInitial {
 		partial := f.Describe()
-		partial.Variables = nil // they are no constants yet
+		partial.Variables = nil // they are not constants until the initialization has ended
 		border = f.newBorder(partial)
 	}
 	p, call := border.program, &f.Calls[i]
@@ -87,7 +92,9 @@ func (f *PureFuncs) Call(t *Thread, i int, args, results []any) {
 	call.check(t, err)
 
 	var reply []byte
-	if isInitial { // no client has a part in it, and a child would have to be initialized first
+	if isInitial {
+		// During initialization, run the function in this process. No client can influence the call, and
+		// a child process would first have to run the same initialization.
 		reply = f.serve(border, request)
 	} else {
 		reply = f.exchange(t, call, request)
@@ -101,7 +108,7 @@ func (f *PureFuncs) Call(t *Thread, i int, args, results []any) {
 	assignAll(results, answer.results.Results())
 }
 
-// assignAll copies between the variables that two lists point to.
+// assignAll sets *to[i] = *from[i] for each i.
 func assignAll(to, from []any) {
 	for i := range to {
 		reflect.ValueOf(to[i]).Elem().Set(reflect.ValueOf(from[i]).Elem())
@@ -123,7 +130,8 @@ func (c *PureCall) stop(t *Thread, code string, err error) {
 func (f *PureFuncs) exchange(t *Thread, call *PureCall, request []byte) []byte {
 	t.Spend(pureSteps + int64(len(request))/encodedPerStep)
 	steps, memory := t.Budget, t.limits.Bytes
-	if t.callback { // its own limits are too small for the first use of a library
+	if t.callback {
+		// A callback's own limits are too small for the first use of a library, so use larger limits.
 		steps, memory = calledSteps, DefaultLimits().Bytes
 	}
 	steps = min(steps, math.MaxInt64/int64(2*stepTime))
@@ -203,7 +211,8 @@ func (c *PureCall) receive(p *Program, frame Frame, w *writeBack) error {
 			}
 		}
 	}
-	// Memory is paired in the order of its permissions, so the first pairs are the writable ones.
+	// Pair the decoded copies with the caller's memory, beginning with the writable arguments. All
+	// memory that has been paired before the read-only arguments are walked is writable.
 	walk('W')
 	r.drain()
 	walk('w')
@@ -224,8 +233,9 @@ func (c *PureCall) receive(p *Program, frame Frame, w *writeBack) error {
 	return nil
 }
 
-// overwrites reports whether w changes a variable that is not zero. In spare capacity, such a
-// variable may be an element of a longer slice.
+// overwrites reports whether w changes a variable that is not zero. If such a variable is in the
+// spare capacity of a slice, it may be an element of a longer slice, so the write is more than an
+// append.
 func (p *Program) overwrites(w write) (found bool) {
 	p.eachLeaf(w.target, w.target, func(n int, was, _ reflect.Value) {
 		found = found || w.isMarked(n) && !was.IsZero()

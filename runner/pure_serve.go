@@ -20,12 +20,13 @@ import (
 //go:linkname isWorker
 var isWorker bool
 
-// OnlyPure reports whether this process calls no plain Go of the user except for pure functions.
-// A bundle then skips the initializers that these do not need, such as those of connections.
+// OnlyPure reports whether pure functions are the only plain Go code of the user that this process
+// calls. If so, a bundle skips the initializers that pure functions do not need, such as those that
+// open connections.
 func OnlyPure() bool { return isWorker || isolate.ChildOf() != "" }
 
-// Link must be called once, before the program is initialized. In a child process that runs the
-// functions, it never returns.
+// Link connects f with the user's functions. It must be called once, before the program is
+// initialized. In a child process that runs the functions, it never returns.
 func (f *PureFuncs) Link(links PureLinks) {
 	f.links = links
 	if !links.Isolated {
@@ -47,7 +48,8 @@ func (f *PureFuncs) Initialized() *Program {
 	return p
 }
 
-// newBorder links the frames of the calls, and returns a border for a result of f.Describe.
+// newBorder links the frame types of f.Calls, and returns a border for p, which is a result of
+// f.Describe.
 func (f *PureFuncs) newBorder(p *Program) *Border {
 	for i := range f.Calls {
 		if frame := &f.Calls[i].Frame; frame.Step == nil {
@@ -68,8 +70,8 @@ func onlyReturn(frame unsafe.Pointer, _ *Thread) Op {
 
 func (f *PureFuncs) handle(request []byte) []byte { return f.serve(f.border.Load(), request) }
 
-// serve runs the call that a request encodes. The reply has the text of a failure or "", the
-// answer, and the value of a panic or nil.
+// serve runs the call that request encodes, and returns the encoded reply. The reply has three
+// parts: the message of a failure or "", the answer, and the value of a panic or nil.
 func (f *PureFuncs) serve(b *Border, request []byte) []byte {
 	encode := func(failure string, answer []byte, panicked any) ([]byte, error) {
 		return b.program.encodeWithConstants(true, func(e *Enc) {
@@ -84,14 +86,14 @@ func (f *PureFuncs) serve(b *Border, request []byte) []byte {
 		reply, err = encode("", answer, panicked)
 	}
 	if err != nil {
-		reply, _ = encode(err.Error(), nil, nil) // a text has an encoding
+		reply, _ = encode(err.Error(), nil, nil) // a string can always be encoded
 	}
 	return reply
 }
 
 func (f *PureFuncs) run(b *Border, request []byte) (answer []byte, panicked any, err error) {
 	defer func() {
-		if r := recover(); r != nil { // in a method of a result, such as Error
+		if r := recover(); r != nil { // a method of a result, such as Error, has panicked
 			err = fmt.Errorf("its results cannot be copied: %v", r)
 		}
 	}()
@@ -99,7 +101,7 @@ func (f *PureFuncs) run(b *Border, request []byte) (answer []byte, panicked any,
 	var frame Frame
 	err = b.program.Decode(request, func(d *Dec) {
 		index = d.Int()
-		if frame == nil { // a further reading must fill the same variables
+		if frame == nil { // if Decode makes a second pass, it must fill the same variables
 			frame = f.Calls[index].Frame.Func.New()
 		}
 		frame.Dec(d)
@@ -136,8 +138,8 @@ func callRecovering(fn reflect.Value, args []reflect.Value) (results []reflect.V
 	return fn.Call(args), nil
 }
 
-// panicValue returns the program's copy of the value of a panic. If the program lacks its type,
-// that is its text.
+// panicValue converts the value of a pure function's panic to a value of the program. If the
+// program lacks the value's type, the result is the value formatted as a string.
 func (b *Border) panicValue(theirs any) any {
 	if _, ofRuntime := theirs.(runtime.Error); ofRuntime || theirs == nil {
 		return theirs
@@ -153,9 +155,10 @@ func (b *Border) panicValue(theirs any) any {
 	return ours
 }
 
-// reference copies a reference to an entity, and reports whether to or from is one. A pure function
-// gets a placeholder: a pointer to a zero state, which is the same for equal references. If it
-// returns the placeholder, the program gets the reference back.
+// reference copies a reference to an entity, and reports whether to or from is such a reference. In
+// place of a reference, a pure function gets a placeholder: a pointer to a zero state. Equal
+// references get the same pointer. If the function returns a placeholder, the program gets the
+// reference back.
 func (c *copier) reference(to, from reflect.Value) bool {
 	ours := to.Type()
 	if c.out {
@@ -181,8 +184,8 @@ func (c *copier) reference(to, from reflect.Value) bool {
 	return true
 }
 
-// pairErrors records that a pure function gets theirs in place of the error ours. If it returns or
-// wraps that, errors.Is must find the original.
+// pairErrors records that a pure function gets the error theirs in place of the program's error
+// ours. If the function returns or wraps theirs, errors.Is in the program must find ours.
 func (c *copier) pairErrors(ours, theirs error) {
 	if c.out && c.placeholders != nil && reflect.TypeOf(ours).Kind() == reflect.Pointer && isComparable(theirs) {
 		c.placeholders[ours], c.placeholders[theirs] = reflect.ValueOf(theirs), reflect.ValueOf(ours)

@@ -24,7 +24,7 @@ var setup struct {
 
 // Initialize runs the function that sets the package variables of a program, and returns the value for Program.Environment.
 // Only that function may call [Getenv], [Exit] and the like. Its output goes to the default logger.
-// As in Go, its time and memory have no limit: no client can make it run.
+// As in Go, the initialization has no limits on time and memory, since no client can trigger it.
 func Initialize(set func(*Thread)) map[string]bool {
 	setup.Lock()
 	defer setup.Unlock()
@@ -33,7 +33,9 @@ func Initialize(set func(*Thread)) map[string]bool {
 	defer setup.read.Store(nil)
 	setup.on.Store(goroutine())
 	defer setup.on.Store(0)
-	defer takeSpent() // no request must pay for the methods that the library has called
+	// Discard the steps of the methods that the library has called, so that no request is charged for
+	// them.
+	defer takeSpent()
 	t := Callback()
 	t.liftLimitsOfSetup()
 	t.debug = debugLog{t: t, w: logging.Sink(func(e *logging.Entry) {
@@ -43,17 +45,17 @@ func Initialize(set func(*Thread)) map[string]bool {
 	return read
 }
 
-// isSetup reports whether [Initialize] runs on this goroutine. Meanwhile, other programs in the
-// process may serve requests, whose limits must stay.
+// isSetup reports whether [Initialize] is running on this goroutine. The goroutine matters because
+// other programs in the same process may be serving requests meanwhile, and must keep their limits.
 func isSetup() bool {
 	on := setup.on.Load()
 	return on != 0 && on == goroutine()
 }
 
-// liftLimitsOfSetup lifts the limits of t if it runs as a part of [Initialize]. A thread from
-// [Called] only asks when it reaches a limit, because the answer is slow.
+// liftLimitsOfSetup removes the limits of t if t runs as a part of [Initialize]. For a thread from
+// [Called], it is only called when the thread reaches a limit, because isSetup is slow.
 func (t *Thread) liftLimitsOfSetup() {
-	const unlimited = 1 << 60 // leaves room for sums
+	const unlimited = 1 << 60 // small enough that adding to it does not overflow
 	if t.callback && isSetup() {
 		t.limits = Limits{Steps: unlimited, Bytes: unlimited, Depth: DefaultLimits().Depth}
 		t.Budget, t.bytes = unlimited, unlimited

@@ -14,17 +14,20 @@ import (
 	"sync"
 )
 
-// sharedNames maps the import paths of generated packages to programs that only have Names.
+// sharedNames maps the import path of each generated package to a *Program in which only the field
+// Names is set.
 var sharedNames sync.Map
 
-// ShareNames returns names, the value of Program.Names, and keeps it for the threads that have no
-// program. Only generated code may call it, because the caller's package identifies the names.
+// ShareNames registers names, the value of Program.Names, for use by threads that have no program.
+// It returns names. Only generated code may call it, because the names are registered under the
+// caller's package.
 func ShareNames(names map[string]string) map[string]string {
 	sharedNames.Store(callerPackage(), &Program{Names: names})
 	return names
 }
 
-// named returns a program with the Names of the generated code that has called the runner, or nil.
+// named returns a program whose Names belong to the generated code that has called the runner. It
+// returns nil if there is none.
 func (t *Thread) named() *Program {
 	if t.prog != nil {
 		return t.prog
@@ -34,13 +37,15 @@ func (t *Thread) named() *Program {
 	return p
 }
 
-// formatVerb matches a verb of package fmt with its flags, or the beginning of one with an index.
+// formatVerb matches a verb of package fmt with its flags. For a verb with an argument index, such
+// as %[1]d, it matches only up to the opening bracket.
 var formatVerb = regexp.MustCompile(`(?s)%[-+# 0-9.*]*.`)
 
 var typeVerb = regexp.MustCompile(`%[-+# 0-9.*]*T`)
 
-// FormatOf returns a format that shows args as format does in the source program. It writes the
-// names for %T into the format: "%T" becomes "money.Amount%.0T", whose verb prints nothing.
+// FormatOf rewrites format so that %T prints the type names of the source program instead of the
+// names of generated types. It writes each name into the format itself: "%T" becomes
+// "money.Amount%.0T", where %.0T consumes the argument and prints nothing.
 func (t *Thread) FormatOf(format string, args []any) string {
 	if !strings.Contains(format, "T") || !typeVerb.MatchString(format) {
 		return format
@@ -84,10 +89,12 @@ func (p *Program) typeName(x any) string {
 	return p.inSourceNames(packageTag.ReplaceAllString(reflect.TypeOf(x).String(), ""))
 }
 
-// packageTag matches the tag, or the end of a tag, that the frontend adds to some unexported fields.
+// packageTag matches the tag, or the end of a tag, that the frontend adds to some unexported
+// fields.
 var packageTag = regexp.MustCompile(` "package:\\"[^"]*\\""| package:\\"[^"]*\\"`)
 
-// runtimeErrorTypes has the types that a [RuntimeError] stands for, by the beginnings of its text.
+// runtimeErrorTypes maps a prefix of the message of a [RuntimeError] to the name of the Go type
+// that the error stands for.
 var runtimeErrorTypes = map[string]string{
 	"interface conversion":          "*runtime.TypeAssertionError",
 	"runtime error: index out":      "runtime.boundsError",
@@ -174,8 +181,9 @@ func (p *Program) asSourceType(t reflect.Type) reflect.Type {
 	return sourceType{t, p.inSourceNames(t.String())}
 }
 
-// jsonErrorInSourceNames returns err, with the names of the source program if it is an error of
-// encoding/json. Like that package, it changes err in place, so err keeps its identity.
+// jsonErrorInSourceNames returns err. If err is an error of encoding/json, it first replaces the
+// names of generated types in err with the names from the source program. Like encoding/json, it
+// changes err in place, so err keeps its identity.
 func (t *Thread) jsonErrorInSourceNames(err error) error {
 	if err == nil {
 		return nil
@@ -189,7 +197,7 @@ func (t *Thread) jsonErrorInSourceNames(err error) error {
 			*t = shown
 		}
 	}
-	switch e := any(err).(type) { // an error that wraps one has its text already
+	switch e := any(err).(type) { // do not unwrap: a wrapping error has already built its text
 	case *json.InvalidUnmarshalError:
 		rename(&e.Type)
 	case *json.MarshalerError:

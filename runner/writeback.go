@@ -86,7 +86,8 @@ func newReceiver(p *Program) *receiver {
 	return &receiver{program: p, seen: map[memoryOf]bool{}, room: map[memoryOf]bool{}, shared: map[memoryOf]stack.Label{}}
 }
 
-// apply makes the writes of w in the paired memory, and lets the results of w refer to that memory.
+// apply performs the writes of w on the live memory that r has paired with the decoded copies. It
+// also redirects the pointers in the results of w to that memory.
 func (r *receiver) apply(w *writeBack) {
 	for _, p := range w.results.Results() {
 		r.rebind(reflect.ValueOf(p).Elem())
@@ -113,7 +114,8 @@ func (r *receiver) pair(w *writeBack, g suspended) {
 	r.drain()
 }
 
-// drain pairs all memory that the pairs so far lead to.
+// drain runs the queued work until all memory that is reachable from the existing pairs has been
+// paired too.
 func (r *receiver) drain() {
 	for len(r.queue)+len(r.last) > 0 {
 		if len(r.queue) == 0 {

@@ -181,7 +181,7 @@ func (g *gen) fileOf(f *ir.Func) *file {
 		}
 	}
 	name := strings.ToLower(identifier(base))
-	if strings.HasPrefix(name, "_") { // Go ignores such a file; 2fa.go would give one
+	if strings.HasPrefix(name, "_") { // as for 2fa.go; Go ignores files that begin with _
 		name = "x" + name
 	}
 	return g.file(name + "_sfc.go")

@@ -28,7 +28,8 @@ func (g *gen) indexes(e *ir.Entity) (list []string) {
 	return list
 }
 
-// indexConversion returns the function that converts a field to a result of Index.Value, or "".
+// indexConversion returns the name of the conversion or function that turns a field of type t into
+// a result of Index.Value. It returns "" if there is none.
 func (g *gen) indexConversion(t *ir.Type) string {
 	switch u := g.underlying(t); {
 	case irjson.Marshals(g.p, t):

@@ -43,8 +43,9 @@ func (g *gen) findPaged() {
 	}
 }
 
-// pagedValue returns the type of the value that may be in pages for a field of type t. That is t
-// itself, except for the pointer to a list in a strict program, which is never nil.
+// pagedValue returns the type of the value that may be stored in pages, for a field of type t. That
+// is normally t itself. In a strict program, a list is a pointer to a slice and is never nil, so
+// for such a field the result is the slice type.
 func (g *gen) pagedValue(t *ir.Type) *ir.Type {
 	if g.p.Strict && t.Kind == ir.PtrKind && t.Elem.Kind == ir.ListKind && t.Elem.Elem.Kind != ir.U8 {
 		return t.Elem
@@ -123,9 +124,9 @@ func (g *gen) holder(fn *fun, f *ir.Field) string {
 	return ""
 }
 
-// pagedField returns the texts of a list or map that may be in pages, and of the field beside it.
-// The list or map is a field, or the list that a field points to. pagedField returns false for all
-// other expressions.
+// pagedField returns two Go expressions: all for a list or map that may be stored in pages, and
+// beside for the generated field that holds its pages. e must be a field, or the list that a field
+// points to. For all other expressions, pagedField returns false.
 func (w *body) pagedField(e ir.Expr) (all, beside string, ok bool) {
 	if deref, isDeref := e.(*ir.Deref); isDeref {
 		pointer, beside, ok := w.withPages(deref.X)
@@ -135,8 +136,8 @@ func (w *body) pagedField(e ir.Expr) (all, beside string, ok bool) {
 	return all, beside, ok && w.typeOf(w.fn, e).Kind != ir.PtrKind
 }
 
-// withPages returns the texts of a field that has another one for pages beside it, and of that
-// other field. It returns false for all other expressions.
+// withPages returns two Go expressions if e is a field that has a generated companion field for its
+// pages: the field itself, and the companion. For all other expressions, it returns false.
 func (w *body) withPages(e ir.Expr) (field, beside string, ok bool) {
 	f, isField := e.(*ir.Field)
 	if !isField {
@@ -391,7 +392,7 @@ func (w *body) extend(in *ir.Append) {
 func (w *body) setPaged(in *ir.Set) bool {
 	all, beside, ok := w.pagedField(in.Place)
 	if !ok {
-		all, beside, ok = w.withPages(in.Place) // the pointer to a list
+		all, beside, ok = w.withPages(in.Place) // an assignment to the pointer to a list
 	}
 	if ok {
 		if s, ok := in.To.(*ir.Slice); ok && reflect.DeepEqual(s.X, in.Place) {

@@ -146,7 +146,7 @@ func (g *gen) findDrafts() {
 	}
 }
 
-// usesReceiver reports whether the closure f, or one that it makes, needs the receiver.
+// usesReceiver reports whether the closure f, or a closure nested in f, needs the receiver.
 func (g *gen) usesReceiver(f *ir.Func) (uses bool) {
 	ir.WalkExprs(f, func(e ir.Expr) {
 		name, ok := e.(*ir.Name)

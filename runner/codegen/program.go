@@ -35,7 +35,9 @@ func (g *gen) writeProgram() {
 	}
 	g.writeFreeze(f)
 	end := "})\n"
-	if len(g.pure) > 0 { // a pure call needs a description, even during the initialization
+	if len(g.pure) > 0 {
+		// A pure call needs a *runner.Program, even while package variables are being initialized. So the
+		// code that builds the Program goes into a function of its own.
 		f.linef("p := %s.Initialized()\np.Environment = %s\nreturn p\n})\n", golink.PureFuncs, cmp.Or(environment, "nil"))
 		f.linef("func %sDescribe() *runner.Program {", golink.PureFuncs)
 		environment, end = "", "}\n"

@@ -16,8 +16,9 @@ func (g *gen) pureCaller(x *ir.Extern) string {
 	return fmt.Sprint(golink.PureFuncs, slices.Index(g.pure, x))
 }
 
-// writePure writes a frame and a caller for each pure function, and a function that sets the fields
-// of the runner.PureFuncs. A backend must add the code that calls it, and that links the result.
+// writePure writes a frame type and a calling function for each pure function. It also writes the
+// function sfcPureLink, which creates the runner.PureFuncs and links it. A backend must add the
+// code that calls sfcPureLink with the user's functions.
 func (g *gen) writePure(f *file) {
 	var calls []string
 	for i, x := range g.pure {
@@ -39,7 +40,8 @@ func (g *gen) writePure(f *file) {
 	f.linef("}}\n%s.Link(links)\n}", golink.PureFuncs)
 }
 
-// A variableList has three texts for each parameter or result.
+// A variableList has three pieces of generated code for each parameter or result: its declaration,
+// a pointer to it, and its entry in FrameType.Live.
 type variableList struct{ declared, pointers, coded []string }
 
 func (g *gen) pureVariables(f *file, prefix string, types []*ir.Type) (list variableList) {

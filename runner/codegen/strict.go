@@ -1,4 +1,5 @@
-// This file writes what strict programs and types with a form need; see ir/strict.go.
+// This file generates the code for strict programs, and for types that have an ir.TypeDef.Form; see
+// ir/strict.go.
 
 package codegen
 
@@ -45,8 +46,8 @@ func defaultsOf(f *ir.Func) (defaults []string) {
 	return defaults
 }
 
-// hasOwnDecoder reports whether the stored values of a struct type are read by a generated function,
-// and not by the runner's table.
+// hasOwnDecoder reports whether the stored values of a struct type are read by a generated
+// function, and not by the runner's table.
 func (g *gen) hasOwnDecoder(name string) bool {
 	hasInitial := func(fd *ir.FieldDef) bool { return fd.Initial != "" }
 	return g.p.Entity(name) != nil || slices.ContainsFunc(g.p.Type(name).Struct, hasInitial)

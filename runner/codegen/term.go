@@ -27,7 +27,8 @@ func (w *body) term(i int, b *ir.Block) {
 	case *ir.Return:
 		w.ret(t)
 	case *ir.Panic:
-		mayDrop := !strings.HasSuffix(w.fn.f.Name, funcname.OfRecord) // see package lanes
+		// The process for a topic's record must fail even on context.Canceled; see package lanes.
+		mayDrop := !strings.HasSuffix(w.fn.f.Name, funcname.OfRecord)
 		if callee := ir.CheckedCall(w.fn.f); callee != "" && mayDrop {
 			w.stmt(t.At, fmt.Sprintf("t.GoFailed(%q, %s)", callee, w.expr(t.X)))
 			w.ret(&ir.Return{At: t.At})

@@ -16,9 +16,10 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// writeTypeNames declares a variable with Program.Names, and returns its name. It has the name that
-// Go would print for each generated type in the source program, such as
-// shop.Box[example.com/money.Amount]. It omits types that have the same name in the generated package.
+// writeTypeNames declares a variable with the value of Program.Names, and returns the variable's
+// name. The variable maps each generated type to the name that Go would print for the type in the
+// source program, such as shop.Box[example.com/money.Amount]. It omits types for which both names
+// are the same.
 func (g *gen) writeTypeNames(f *file) string {
 	var lines []string
 	for _, d := range g.p.Types {
@@ -40,7 +41,8 @@ func (g *gen) writeTypeNames(f *file) string {
 	return name
 }
 
-// mayShowTypes reports whether a call of x formats its last argument with a format that may have %T.
+// mayShowTypes reports whether a call of x formats its last argument with a format that may have
+// %T.
 func mayShowTypes(x *ir.Extern, args []ir.Expr) bool {
 	formatting := []string{"go:fmt.Sprintf", "go:fmt.Errorf", "go:fmt.Fprintf", "go:fmt.Appendf", "go:log.Panicf"}
 	if !slices.Contains(formatting, x.Name) || len(args) < 2 {

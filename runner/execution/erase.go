@@ -100,11 +100,12 @@ func (r *Remains) isInArguments(program *runner.Program, p *Process, frame runne
 	return m.HasEntity(r.Entity) || m.HasString(key) || mayBeLost && hasText(p.Arguments, key, false)
 }
 
-// isInVariables reports whether a process that waits has a reference to the entity, as it has if
-// the entity is in the rest of a query's page.
+// isInVariables reports whether the variables of a waiting process have a reference to the entity.
+// For example, a process that loops over a query has references to the remaining entities of the
+// current page.
 func (r *Remains) isInVariables(program *runner.Program, p *Process) bool {
 	_, key, _ := strings.Cut(r.Entity, "/")
-	if !bytes.Contains(p.Stack, []byte(key)) { // decoding takes much longer
+	if !bytes.Contains(p.Stack, []byte(key)) { // a quick test, since decoding takes much longer
 		return false
 	}
 	m, unreadable := called.InVariables(program, p.Stack)

@@ -35,13 +35,16 @@ type Outside struct {
 	FinalPackages []string
 	// OnlyExported says that the unexported error types of these packages are not final.
 	OnlyExported bool
-	// Tested has the names of further errors that are final for calls without a limit of attempts, by
-	// the function with which the calling process has begun. A variable has its name in the program,
-	// and a type or constant has its name in ir.Func.Final.
+	// Tested has the names of additional errors that are final because a workflow tests for them. They
+	// apply only to calls whose attempts are not limited. The key is the function with which the
+	// calling process began. A variable is listed by its name in the program, and a type or constant
+	// by its name in ir.Func.Final.
 	Tested map[string][]string
-	// TestedValues has the variables and constants among these errors, by the same names.
+	// TestedValues has the variables and constants among the errors in Tested, keyed by the same
+	// names.
 	TestedValues map[string]error
-	// TestedTypes has a pointer to a variable of each type among them that the server can name.
+	// TestedTypes has a pointer to a variable of each type in Tested that the server's source code can
+	// name.
 	TestedTypes map[string]any
 }
 

@@ -21,13 +21,13 @@ const (
 
 // The fields of an entry.
 const (
-	entryPosition = iota // from 1; 0 if the entry stands for no key
-	entryLast            // only under the zero key: the highest position that the map has ever had
+	entryPosition = iota // counts from 1; 0 if the entry exists only to hold entryLast
+	entryLast            // only under the zero key: the highest position that the map has used
 	entryValue
 )
 
-// containerForm returns tupleForm for a tuple, the form of the elements for a set or an ordered map,
-// and "" for all other types.
+// containerForm returns tupleForm for a tuple, the form of the elements for a set or an ordered
+// map, and "" for all other types.
 func containerForm(t reflect.Type) string {
 	isMap := t.Kind() == reflect.Map
 	if isMap {

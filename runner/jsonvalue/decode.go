@@ -468,7 +468,9 @@ func (d *decoder) open(token json.Token, want json.Delim, what string) {
 
 func (d *decoder) structure(v reflect.Value) {
 	d.open(d.token(), '{', "an object")
-	if v.CanSet() { // an unexported embedded struct is not, but it is zero like the struct around it
+	// An unexported embedded struct cannot be set. It is already zero, because the struct around it
+	// has been cleared.
+	if v.CanSet() {
 		v.SetZero()
 	}
 	fields := d.c.fieldsOf(v.Type(), false)

@@ -288,7 +288,8 @@ func (e *encoder) marshalled(v reflect.Value, addressable bool) bool {
 		return false
 	}
 	if addressable && t.Kind() != reflect.Pointer && v.CanAddr() {
-		switch p := v.Addr(); p.Interface().(type) { // Go caches this test, unlike Type.Implements
+		// A type switch is faster than Type.Implements, because Go caches its result.
+		switch p := v.Addr(); p.Interface().(type) {
 		case json.Marshaler, encoding.TextMarshaler:
 			v = p
 		}

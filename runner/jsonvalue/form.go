@@ -20,8 +20,8 @@ type Form struct {
 	Elem   *Form       // of a List or Map: the elements or values
 	Key    *Form       // of a Map: Int, Uint or Text, the form of the keys, which are written as names of members
 
-	// Type is the Go type, or the type that it points to. It is nil for the keys of maps, for pairs,
-	// and for fields with the option "string".
+	// Type is the Go type, or for a pointer the type that it points to. It is nil for the keys of
+	// maps, for [key, value] pairs, and for fields with the option "string".
 	Type reflect.Type
 }
 
@@ -30,7 +30,7 @@ type FormField struct {
 	Name string
 	Form *Form
 	Omit bool   // may be absent: the value is zero, or the embedded pointer around the field is nil
-	Path string // the Go names of the embedded fields around the field and its own, with dots between them
+	Path string // Go names of the enclosing embedded fields and of the field, joined by dots
 }
 
 // A FormKind is a kind of JSON value.

@@ -13,13 +13,14 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// An enumeration is a generated type of which requests can only give certain values.
+// An enumeration is a generated type for which requests may only give the values that SfcValues
+// lists.
 type enumeration interface{ SfcValues() []string }
 
 var initialValues = For(&runner.Program{Strict: true})
 
-// Initial sets the field with the given name, which into points to, to the value of a JSON text.
-// Generated code calls it while it decodes a stored state that lacks the field.
+// Initial decodes the JSON text into the field that into points to. name is the field's name, for
+// errors. Generated code calls Initial when it decodes a stored state that lacks the field.
 func Initial(name, text string, into any) {
 	if err := initialValues.Decode([]byte(text), name, into); err != nil {
 		panic(&runner.DecodeError{Why: "the initial value of " + err.Error()})
@@ -60,7 +61,8 @@ func (d *decoder) checkMember(v reflect.Value, token json.Token) {
 	}
 }
 
-// absent gives v the value of text, the default of a field or argument that a request lacks.
+// absent handles a field or argument that a request lacks. It decodes text, the JSON of the
+// default, into v, and fails if text is empty. what and name describe v in errors.
 func (d *decoder) absent(v reflect.Value, text, what, name string) {
 	if text == "" {
 		d.fail("%s %q is missing", what, name)

@@ -265,7 +265,8 @@ func (s *step) proceed(x message) error {
 	return s.send(leg.Next.To, x)
 }
 
-// refuseTurn ends the turn of a process that is in the form of another version. The process stays as it is stored.
+// refuseTurn ends the turn of a process that is encoded for another version of the program. The
+// stored process stays unchanged.
 func (s *step) refuseTurn(x message) error {
 	why := execution.Errorf(OtherVersion, "the engine runs another version of the program than the gateway")
 	return s.giveUp(x, &Answer{Error: why}, true)
@@ -305,8 +306,8 @@ func (s *step) decideLeg(x message, p *execution.Process, leg runner.Leg) error 
 	return s.nextLeg(r)
 }
 
-// stopRequest is like stopLeg for a failure in the request of the leg. If a workflow's request has
-// exceeded a limit, the failure names it.
+// stopRequest is like stopLeg, for a failure in the request that the leg makes. If a workflow's
+// request has exceeded a limit, stopRequest adds the name of the requested function to the message.
 func (s *step) stopRequest(x message, why sfc.Error) error {
 	p, err := s.during()
 	if err != nil {

@@ -525,7 +525,9 @@ func (s *step) serve() error {
 			err = s.post(s.at, x)
 		default:
 			s.ran++
-			err = s.begin(x.request) // In this version of the program, it may touch other entities.
+			// In this version of the program, the request may touch other entities than it did when it was
+			// queued.
+			err = s.begin(x.request)
 		}
 		if err != nil {
 			return err

@@ -116,7 +116,8 @@ type Request struct {
 	Trace     bool            `json:"trace,omitempty"`     // whether the answer contains a trace
 	Reply     string          `json:"reply"`               // where to send the answer; copied to Answer.Reply
 	Piece     *Piece          `json:"piece,omitempty"`     // for Load
-	Verified  bool            `json:"verified,omitempty"`  // a gateway has checked that the caller may act as a webhook or topic
+	// Verified says that a gateway has checked that the caller may act as a webhook or topic.
+	Verified bool `json:"verified,omitempty"`
 
 	Process  *execution.Process `json:"process,omitempty"`  // for Turn and Replace
 	Revision int64              `json:"revision,omitempty"` // the Revision that the stored process must have

@@ -53,7 +53,8 @@ func TestFunctionGone(t *testing.T) {
 	}
 }
 
-// While function servers are replaced, an older one can release the lock for which a newer token waits.
+// While function servers are being replaced, an older server can release the lock for which a token
+// of a newer version waits.
 func TestAnOlderVersionRunsNoQueuedTokenOfANewerOne(t *testing.T) {
 	methods := []method{m(1, put('a'), call_(1)), m(2, put('b')), m(0, put('x'), call_(3)), m(1, put('y'))}
 	older, newer := newModel(3, nil, methods), newModel(3, nil, methods)
@@ -74,7 +75,8 @@ func TestAnOlderVersionRunsNoQueuedTokenOfANewerOne(t *testing.T) {
 	require.Empty(t, w.left())
 }
 
-// The turn exceeds a limit at another address, and the newer program lacks the function of the process.
+// The turn exceeds a limit at another address, and the newer program lacks the function of the
+// process.
 func TestAStoppedTurnReachesANewerVersion(t *testing.T) {
 	methods := []method{m(0, begin(1)), m(0, put('t'), call_(2)), m(1, call_(3)), m(2, put('u'))}
 	for steps, left := 1, 1; left > 0; steps++ {
@@ -97,7 +99,8 @@ func TestAStoppedTurnReachesANewerVersion(t *testing.T) {
 	}
 }
 
-// A request waits as one that touches only its entity. In the newer version, it touches others.
+// A request is queued while its function touches only its own entity. In the newer version, which
+// runs the request, the function also touches other entities.
 func TestAQueuedRequestTouchesMoreInANewerVersion(t *testing.T) {
 	for want, added := range map[string]op{
 		"e0=0ax e1=0bb":     call_(1),
@@ -120,8 +123,8 @@ func TestAQueuedRequestTouchesMoreInANewerVersion(t *testing.T) {
 	}
 }
 
-// Old and new servers take steps at random. The newer version has a further entity type and other
-// function ids, and a method that touched one entity now calls another.
+// Old and new servers take steps at random. The newer version has an additional entity type and
+// different function ids, and a method that touched only one entity now also calls another entity.
 func TestMixedVersions(t *testing.T) {
 	older := newModel(2, nil, []method{
 		m(0, write(), call_(3)), m(1, write(), call_(2)), m(0, write()), m(1, write()), m(0, write()),
@@ -134,7 +137,8 @@ func TestMixedVersions(t *testing.T) {
 	for i, fn := range older.prog.Funcs[:5] {
 		newer.prog.Funcs[i+1].Name = fn.Name
 	}
-	writes := [][]int{{2}, {2}, {1}, {1}, {1, 2}, {2}} // possible numbers, by function; the added one is last
+	// writes has the possible numbers of writes of each function. The added function is last.
+	writes := [][]int{{2}, {2}, {1}, {1}, {1, 2}, {2}}
 
 	r := rand.New(rand.NewPCG(sample.Seed(t), 0))
 	for round := range 2000 {
@@ -170,7 +174,7 @@ func TestMixedVersions(t *testing.T) {
 		values := strings.NewReplacer("e0=", "", "e1=", "", "e2=", "").Replace(w.values(newer))
 		for i, root := range roots {
 			name := string(rune('a' + i))
-			if root == 5 && slices.Contains(w.seen, name+"0=NotFound") { // An old server has got it.
+			if root == 5 && slices.Contains(w.seen, name+"0=NotFound") { // An old server received it.
 				require.NotContains(t, values, name, "round %d", round)
 				continue
 			}
