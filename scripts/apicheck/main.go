@@ -35,9 +35,9 @@ const (
 	module   = "github.com/stateful-entities/sfc"
 	releases = "scripts/apicheck/releases/" // has NAME.zip, and NAME.moved.txt if types have moved since
 
-	// movedPackages has a line "FORMER PRESENT" for each internal package that has moved since a
-	// release, with both folders. Other modules cannot import such a package, so its path is no
-	// part of the API, even if exported signatures have its types.
+	// movedPackages is a file with a line "FORMER PRESENT" for each internal package that has moved
+	// since a release, giving the old and the new folder. Other modules cannot import an internal
+	// package, so its path is not part of the API, even if exported signatures use its types.
 	movedPackages = releases + "packages.txt"
 )
 
@@ -85,8 +85,8 @@ func check() error {
 	return err
 }
 
-// parseMoves returns the present folder of each package in the text of movedPackages, by its former
-// folder.
+// parseMoves parses the contents of the file movedPackages. It returns a map from the former folder
+// of each package to its present folder.
 func parseMoves(text string) (map[string]string, error) {
 	folders := map[string]string{}
 	for line := range strings.Lines(text) {
@@ -194,8 +194,8 @@ func record(dir, file string) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// read returns the packages in a file that record has written. The internal packages that they
-// refer to get their present folders, as [parseMoves] returns them.
+// read returns the packages in a file that record has written. If they refer to an internal package
+// that has moved, read changes that package's path according to folders, a result of [parseMoves].
 func read(file string, folders map[string]string) (api []*types.Package, err error) {
 	archive, err := zip.OpenReader(file)
 	if err != nil {
@@ -215,7 +215,8 @@ func read(file string, folders map[string]string) (api []*types.Package, err err
 		api = append(api, p)
 	}
 	for former, present := range folders {
-		// A package has no method to change its path, but all of its types point to this value.
+		// A types.Package has no method to change its path, so overwrite the value, to which all of the
+		// package's types point.
 		if p := imports[module+"/"+former]; p != nil {
 			*p = *types.NewPackage(module+"/"+present, p.Name())
 		}

@@ -21,9 +21,9 @@ type load struct {
 	duration time.Duration // of one round
 	seed     uint64
 
-	workflows bool // in place of transfers
+	workflows bool // measure workflows in place of transfers
 
-	loans, installments int // for queries, in place of transfers
+	loans, installments int // the size of the data, if queries are measured
 }
 
 // A result is the outcome of a round: its throughput and the median of its latencies.

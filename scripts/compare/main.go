@@ -1,6 +1,7 @@
 // This file contains the command line, the rounds and the table.
 
-// Command compare measures transfers of money, workflows or queries on several systems. The script run builds and starts it.
+// Command compare measures transfers of money, workflows or queries on several systems. The script
+// run builds and starts it.
 package main
 
 import (

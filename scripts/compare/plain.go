@@ -1,4 +1,5 @@
-// This file measures the target native with one HTTP request for each call, as Restate is called.
+// This file measures the target native with one HTTP request for each call, which is how the
+// comparison calls Restate.
 
 package main
 
@@ -23,7 +24,7 @@ func newPlainClient(callers int) *plainClient {
 	return &plainClient{http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: callers}}}
 }
 
-// post returns the body of the response, also if the status is that of an error.
+// post returns the body of the response, even if the status reports an error.
 func (c *plainClient) post(ctx context.Context, url, body string) (string, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// loansTable has the rows that the function Open of package loans creates. The arguments are the
-// numbers of installments and of loans.
+// loansTable is the format of the SQL that creates the same rows as the function Open of package
+// loans. Its arguments are the number of installments and the number of loans.
 const loansTable = `
 create table loans as select n::bigint as id,
   (array['current', 'late', 'delinquent', 'repaid'])[cents %% 4 + 1] as status,
@@ -28,7 +28,8 @@ from generate_series(0, %d - 1) n, lateral (select n::bigint * 7919 %% 1000003 a
 alter table loans add primary key (id);
 create index on loans (created, id)`
 
-// A report runs a query. Its function rows describes the result, and is not measured.
+// A report runs a query. It returns a function, rows, that formats the result. Only the query is
+// timed, not the call of rows.
 type report func(ctx context.Context) (rows func() []string, err error)
 
 // post returns the body of the response to a POST request.
@@ -86,7 +87,8 @@ func (p *postgres) groupedSum(ctx context.Context) (func() []string, error) {
 	return func() []string { return list }, err
 }
 
-// pages returns a report that reads one page after another, and begins again behind the last loan.
+// pages returns a report that reads the next page on each call, and starts over after the last
+// loan.
 func (p *postgres) pages(loans int) report {
 	var created time.Time
 	var id, read int
@@ -135,7 +137,7 @@ func compareQueries(ctx context.Context, dir string, loans, installments int, du
 		inTurns(ctx, "indexed page of 20", duration, n.report(`"order": "Created", "limit": 20`), p.pages(loans)))
 }
 
-// inTurns runs two reports in turns, and prints a row of the table.
+// inTurns runs two reports alternately, and prints a row of the table.
 func inTurns(ctx context.Context, name string, duration time.Duration, ours, theirs report) error {
 	var times [2][]time.Duration
 	for end := time.Now().Add(duration); times[0] == nil || time.Now().Before(end); {

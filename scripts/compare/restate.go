@@ -44,8 +44,8 @@ func restateOrder(ctx restate.ObjectContext, _ restate.Void) (int, error) {
 	return c.Paid, nil
 }
 
-// restateWith returns a function that starts Restate. Its default of 24 partitions is meant for
-// larger machines: on two cores, two partitions are faster.
+// restateWith returns a function that starts Restate with the given number of partitions. Restate's
+// default of 24 partitions is meant for larger machines: on two cores, two partitions are faster.
 func restateWith(partitions int) func(context.Context, string, int) (orchestrator, error) {
 	return func(ctx context.Context, dir string, clients int) (orchestrator, error) {
 		return startRestate(ctx, dir, clients, partitions)

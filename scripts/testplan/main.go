@@ -1,4 +1,5 @@
-// Testplan divides the tests of the module in the current folder into the jobs of a stage of .ci/soak.
+// Testplan divides the tests of the module in the current folder into the jobs of a stage of
+// .ci/soak.
 //
 // Usage:
 //

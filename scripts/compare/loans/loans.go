@@ -29,7 +29,7 @@ type Loan struct {
 // Key returns the number of the loan.
 func (l *Loan) Key() int { return l.ID }
 
-// Open creates the loans with the numbers from first to before end.
+// Open creates the loans with the numbers first to end-1.
 func Open(first, end, installments int) (loans []*Loan) {
 	for n := first; n < end; n++ {
 		cents := int64(n) * 7919 % 1_000_003
