@@ -99,15 +99,16 @@ func findingsToAccept(c *cli.Context) (ids []archive.ID, _ error) {
 	return ids, nil
 }
 
-// acceptFindings accepts findings, unless the archive lacks one of them.
+// acceptFindings accepts the findings with the given ids. If the archive lacks one of them, it
+// accepts none.
 func acceptFindings(c *cli.Context, shards []archive.Shard, ids []archive.ID) error {
 	var findings []archive.Finding
-	var homes []archive.Shard // by finding
+	var homes []archive.Shard // homes[i] is the shard of findings[i]
 	for _, id := range ids {
 		lacksIt := func(x archive.Shard) bool { return !x.Has(archive.Raised, id) }
 		raisers := slices.DeleteFunc(slices.Clone(shards), lacksIt)
 		if len(raisers) == 0 {
-			raisers = shards[:1] // for the error
+			raisers = shards[:1] // Finding will return the error for an unknown id
 		}
 		for _, home := range raisers {
 			f, err := home.Finding(c.Context, id)
@@ -268,7 +269,8 @@ func reportRestore(to io.Writer, r archive.Restored, shards int) {
 	fmt.Fprintln(to, "sfc: processes are held until `sfc ps resume`")
 }
 
-// withArchive calls f with the archive in the argument of a command: with that of each shard, if it has several.
+// withArchive opens the archive that the command's argument names, and calls f with the archive of
+// each shard. There is at least one shard.
 func withArchive(c *cli.Context, f func(shards []archive.Shard) error) error {
 	location := c.Args().First()
 	store, err := archive.Open(location)

@@ -8,11 +8,12 @@ import (
 	"github.com/stateful-entities/sfc/backends"
 )
 
-// sourceFolder has the copy. The generated package cannot have this name.
+// sourceFolder is the folder of a bundle that holds the copy of the user's packages. The generated
+// package cannot have this name.
 const sourceFolder = "user-module"
 
-// addSource makes the Go module b link with the copy in place of the user's module, if the program
-// has such a copy.
+// addSource adds the copy of the user's packages to the bundle b, and makes b's go.mod replace the
+// user's module with the copy. It does nothing if the program needs no copy.
 func (s *source) addSource(b *backends.Bundle) error {
 	if s.guarded == nil || b.Files["go.mod"] == nil {
 		return nil

@@ -78,7 +78,7 @@ func loadAfter(ctx context.Context, old *upgrade.Census, arg string) (*source, e
 	return s, err
 }
 
-// movedHelp returns the advice for a program that has another id than the one before.
+// movedHelp returns the advice for a program whose id differs from the id of its previous version.
 func movedHelp(old, now *ir.Program) string {
 	if now.Language == ir.Python {
 		return fmt.Sprintf("if the file has only been renamed, write `__sfc_id__ = %q` in it", old.ID)
@@ -204,8 +204,9 @@ func writeWaits(out io.Writer, report upgrade.Report) {
 	}
 }
 
-// regrouped has the functions that have ceased, or begun, to be transactions, and what a less
-// precise analysis has decided in the new version.
+// regrouped describes how transactions differ between two versions. lost has the functions that are
+// no longer transactions, and gained those that have become transactions. guessed has the warnings
+// about decisions that the compiler made in the new version with a less precise analysis.
 type regrouped struct {
 	lost, gained []callgraph.Loss
 	guessed      []string

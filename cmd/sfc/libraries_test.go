@@ -1,5 +1,5 @@
-// This file compares the program in testdata/libraries, which uses 30 popular libraries, on a
-// native server and as unmodified Go.
+// This file runs the program in testdata/libraries, which uses 30 popular libraries, both on a
+// native server and as unmodified Go, and compares the results.
 
 package main
 
@@ -59,9 +59,9 @@ func TestLibraries(t *testing.T) {
 	assert.GreaterOrEqual(t, len(called), 30)
 }
 
-// BenchmarkPureValidation measures what a server adds to a pure call that validates four fields.
-// Each round times a request with many calls, and subtracts one with a single call. The metrics are
-// medians of the rounds:
+// BenchmarkPureValidation measures the overhead that a server adds to a pure call that validates
+// four fields. Each round times a request with many calls, and subtracts the time of a request with
+// a single call. The metrics are medians of the rounds:
 //
 //	go test ./cmd/sfc -run '^$' -bench PureValidation -benchtime 21x
 func BenchmarkPureValidation(b *testing.B) {
@@ -91,7 +91,8 @@ func BenchmarkPureValidation(b *testing.B) {
 	}
 }
 
-// startShops changes to the folder of the program, and runs it both ways.
+// startShops changes to the folder of the program, and starts the program twice: as plain Go, and
+// compiled by sfc.
 func startShops(t testing.TB) (inGo, withSfc shopCaller) {
 	checkout, err := filepath.Abs(filepath.Join("..", ".."))
 	require.NoError(t, err)
@@ -133,7 +134,7 @@ func startServedShop(t testing.TB) shopCaller {
 	}
 }
 
-// fetch adds the members of a response to the answer.
+// fetch sends an HTTP request, and decodes the JSON response into a.
 func (a *shopAnswer) fetch(t testing.TB, method, url, body string) {
 	request, err := http.NewRequestWithContext(t.Context(), method, url, strings.NewReader(body))
 	require.NoError(t, err)

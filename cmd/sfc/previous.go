@@ -105,7 +105,9 @@ func censusOfIR(file string) (*upgrade.Census, error) {
 	if err := (&source{program: p, arg: file}).verify(); err != nil {
 		return nil, err
 	}
-	if filepath.Base(file) != bundleIR { // it was deployed with the costs that sfc adds to its externs
+	if filepath.Base(file) != bundleIR {
+		// The program was deployed with the costs that CheckIR adds to its externs, so add them again.
+		// Ignore the diagnostics, which concern a version that is being replaced.
 		_ = frontend.CheckIR(p, file, false) // its findings concern a version that is being replaced
 	}
 	return upgrade.Of(p), nil

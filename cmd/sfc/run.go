@@ -154,7 +154,9 @@ func (r *session) prepare(ctx context.Context) (*prepared, error) {
 		}
 	}
 	data := r.dataFolder(s, to)
-	if r.c.String("data") == "" && durable && isIRFile(r.arg) && r.running.Load() == nil { // the folder is named after the program, and that of a package after its path
+	if r.c.String("data") == "" && durable && isIRFile(r.arg) && r.running.Load() == nil {
+		// The default data folder of an IR file is named after the program, but that of a package is
+		// named after the package's path, so the two differ.
 		fmt.Fprintf(r.talk, "sfc: the data of %s is in %s; --data names another folder, such as that of its package\n", r.arg, relative(data))
 	}
 	all, err := s.effectiveOptions(r.c, to)
@@ -327,7 +329,7 @@ func (r *session) watch(ctx context.Context) error {
 		at := filepath.Dir(r.arg)
 		files[at] = append(files[at], filepath.Base(r.arg))
 	}
-	if isPythonFile(r.arg) { // its modules may be in two levels of packages
+	if isPythonFile(r.arg) { // its modules may be up to two packages deep
 		at := filepath.Dir(r.arg)
 		files[at] = append(files[at], "*.py", "*/*.py", "*/*/*.py")
 	}

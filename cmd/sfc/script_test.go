@@ -53,7 +53,8 @@ func runScripts(t *testing.T, files []string, node, python bool) {
 	}
 	// The home folder of the scripts is empty, so the Go tool needs these variables to find its caches.
 	caches := map[string]string{"GOPROXY": "off", "GOTOOLCHAIN": "local", "CHECKOUT": checkout, "SFC_PROGRESS": "off"}
-	// With other flags than those of this test, the Go tool would compile the runtime again.
+	// Pass on this test's GOFLAGS. With different flags, the Go tool could not use its build cache,
+	// and would compile the runtime again.
 	caches["GOFLAGS"] = os.Getenv("GOFLAGS") + " -ldflags=-w"
 	for _, name := range []string{"GOCACHE", "GOMODCACHE"} {
 		out, err := exec.Command("go", "env", name).Output()

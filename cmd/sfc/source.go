@@ -37,18 +37,18 @@ type source struct {
 	blocking    map[token.Position]bool
 	consts      map[string]any    // for typed clients; nil for an IR file
 	guarded     map[string][]byte // see frontend.Result.Source
-	module      *module.Module    // the user's; nil for an IR file outside a module
+	module      *module.Module    // the user's module; nil for an IR file outside a module
 	config      *module.Config
 	webhooks    []gateway.Webhook
 	arg         string // the argument
 	dir         string // absolute path of the folder with the package or IR file
-	isIR        bool   // it is an IR file, or a Python file that has become one
+	isIR        bool   // the argument is an IR file, or a Python file compiled to IR
 	quick       bool   // build it quickly, because it changes again soon
 	debug       bool   // build it for a debugger
 	traces      bool   // the executable can send traces
 	replication bool   // a program for native links replication
 	archives    bool   // the program keeps the option archive
-	s3          bool   // and can use an S3-compatible store for it
+	s3          bool   // the program can keep its archive in an S3-compatible store
 
 	listed func(files map[string][]string) // as in [frontend.Options]
 }
@@ -62,8 +62,9 @@ func isIRFile(arg string) bool {
 	return false
 }
 
-// load compiles a package or a Python file, or reads an IR file. If before is not nil, load calls it to get the previous version of the
-// program. before can use the fields of the source that describe its location.
+// load compiles a package or a Python file, or reads an IR file. If before is not nil, load calls
+// it to get the previous version of the program. before can use the fields of the source that
+// describe its location.
 func load(ctx context.Context, arg string, before func(*source) (earlier, error)) (*source, error) {
 	s := &source{isIR: isFile(arg), arg: arg, dir: arg}
 	switch {
@@ -212,7 +213,7 @@ func (s *source) follows(old earlier) error {
 	outlined := map[string]bool{"": true}
 	for _, c := range old.census.Diff(old.program, s.program) {
 		d := diag.New("SF2004", diag.Position{}, "%s", c)
-		if s.program.Language != "" { // the usual advice is about directives in Go
+		if s.program.Language != "" { // the default advice mentions Go directives
 			d.Help = nil
 		}
 		if !outlined[c.Migration] {
@@ -311,7 +312,7 @@ func (s *source) name() string {
 	if s.isIR {
 		return s.program.Name
 	}
-	if s.module == nil { // the compiler is about to say that a module is missing
+	if s.module == nil { // the compiler will report the missing module
 		return filepath.Base(s.dir)
 	}
 	below, ok := strings.CutPrefix(s.arg, s.module.Path+"/")

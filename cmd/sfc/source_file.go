@@ -1,4 +1,5 @@
-// This file loads a program from a single file: an IR file, or a Python file that becomes one.
+// This file loads a program from a single file: an IR file, or a Python file that is compiled to
+// IR.
 
 package main
 
@@ -19,7 +20,7 @@ func isPythonFile(arg string) bool { return strings.EqualFold(filepath.Ext(arg),
 // isFile reports whether an argument is an IR file or a Python file, and not a package.
 func isFile(arg string) bool { return isIRFile(arg) || isPythonFile(arg) }
 
-// readFile sets the program to that of the file s.arg.
+// readFile reads or compiles the file s.arg, and sets s.program.
 func (s *source) readFile(ctx context.Context) (err error) {
 	if !isPythonFile(s.arg) {
 		s.program, err = readIR(s.arg)
@@ -49,11 +50,13 @@ func (s *source) checkFile(previous *ir.Program) error {
 	if previous != nil && previous.ID == s.program.ID {
 		versions.Follow(s.program, previous)
 	}
-	return irProblems("SF2002", s.arg, ir.Verify(s.program)) // the table's costs must fit the externs
+	// Verify again, because CheckIR has added costs from the library table to the externs.
+	return irProblems("SF2002", s.arg, ir.Verify(s.program))
 }
 
-// vetFindings returns the warnings that only sfc vet gives for an IR file: the wrong types of
-// externs, and the copies in a file whose meaning is to copy.
+// vetFindings returns the warnings that only sfc vet gives for an IR file: externs with wrong
+// types, and observable copies in a program that does not set Shares, for which copying is the
+// defined behavior.
 func (s *source) vetFindings() diag.List {
 	if !isIRFile(s.arg) {
 		return nil

@@ -129,8 +129,8 @@ func failUnless(ok bool) error {
 	return errReported
 }
 
-// testCalls runs the requests of the script in a file, if the file exists, on a new instance of the program. It prints the
-// unexpected answers, and reports whether there were none.
+// testCalls runs the requests of the script in a file, if the file exists, on a new instance of the
+// program. It prints the unexpected answers, and reports whether there were none.
 func testCalls(c *cli.Context, s *source, file string, out io.Writer) (ok bool, err error) {
 	if _, err := os.Stat(file); os.IsNotExist(err) {
 		return true, nil
@@ -203,11 +203,11 @@ func playFresh(ctx context.Context, program *exec.Cmd, script []*calls.Request) 
 	return failures, errors.Join(err, p.End(syscall.SIGTERM))
 }
 
-// repeatedCalls returns a line for each outside function whose call is being repeated, with the
+// repeatedCalls returns a line for each outside function whose call is being retried, with the
 // error of an attempt. Such a call often explains an unexpected answer.
 func repeatedCalls(ctx context.Context, client *api.Client) string {
 	lines := map[string]bool{}
-	list, _ := client.Processes(ctx, 0, false) // the failure is reported without this hint, too
+	list, _ := client.Processes(ctx, 0, false) // on an error, the failure just lacks this hint
 	for _, p := range list.Processes {
 		if p.Attempts > 0 && p.Code == "" {
 			lines[fmt.Sprintf("\n\tthe call of %s is repeated, because its error is not final: %s", p.Waits, p.Detail)] = true

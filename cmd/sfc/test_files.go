@@ -13,8 +13,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// testFile plays the script beside a file, and reports whether all answers are as expected. The
-// script of wallet.yaml is wallet.txt, or else calls.txt.
+// testFile runs the script that is in the same folder as file, and reports whether all answers are
+// as expected. The script of wallet.yaml is wallet.txt if that exists, and otherwise calls.txt.
 func testFile(c *cli.Context, r *gotest.Runner, file string) (bool, error) {
 	s, err := load(c.Context, file, nil)
 	if err != nil {

@@ -29,7 +29,7 @@ type testGroup struct {
 	source   *source         // of the program, once it is compiled
 	packages []string        // import paths
 
-	linksQueries bool // its overlay has the engine of queries
+	linksQueries bool // the overlay for its tests links the query engine
 }
 
 // groupTests groups packages by their programs. A package that the user has named is a program of its own if it can be one.
@@ -87,7 +87,7 @@ func (g *testGroup) moduleFlags(c *cli.Context, r *gotest.Runner, temp string) (
 		return nil, nil
 	}
 	work, err := exec.CommandContext(c.Context, "go", "-C", g.module, "env", "GOWORK").Output()
-	if err != nil || filepath.IsAbs(string(work)) { // A workspace finds them by itself.
+	if err != nil || filepath.IsAbs(string(work)) { // In a workspace, Go finds the libraries.
 		return nil, err
 	}
 	own, err := module.Runtime(os.Getenv("SFC_MODULE"))

@@ -78,7 +78,7 @@ func topicsText(list []api.Topic) string {
 	for _, t := range list {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", t.Name, t.Function, t.State, count(t.Lag), count(t.DeadLetters), cmp.Or(t.DeadLetterTopic, "-"))
 		if t.Detail != "" {
-			quoted := strconv.Quote(t.Detail) // it may have the text of a record
+			quoted := strconv.Quote(t.Detail) // Detail may contain arbitrary text from a record
 			fmt.Fprintf(&details, "%s: %s\n", t.Name, strings.ReplaceAll(quoted[1:len(quoted)-1], `\"`, `"`))
 		}
 	}

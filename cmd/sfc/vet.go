@@ -148,7 +148,8 @@ func writeRequests(to io.Writer, list []request) error {
 	return w.Flush()
 }
 
-// callsOf returns the call graph of a verified program. It is empty if the program has no processes.
+// callsOf returns the call graph of a verified program. It is empty if the program has no
+// processes.
 func callsOf(p *ir.Program) *callgraph.Graph {
 	if len(ir.Started(p)) == 0 {
 		return callgraph.New(p, nil)

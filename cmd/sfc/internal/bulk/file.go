@@ -44,7 +44,7 @@ type File struct {
 	Total int
 
 	totals totals
-	types  *Types // of the program for which it is read
+	types  *Types // the types of the program for which the file is read
 }
 
 // maxIgnored is the maximum length of File.Ignored.
@@ -262,7 +262,7 @@ func (f *File) request(line int, inputs []input, value func(i int) (json.RawMess
 func isSpaced(value json.RawMessage) bool {
 	var text string
 	if bytes.HasPrefix(value, []byte(`"`)) {
-		_ = json.Unmarshal(value, &text) // the server refuses what is no string
+		_ = json.Unmarshal(value, &text) // if it is not a valid string, the server refuses it
 	}
 	return text != strings.TrimSpace(text)
 }
