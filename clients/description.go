@@ -16,7 +16,7 @@ import (
 // A program is what clients know of a program.
 type program struct {
 	name, id string
-	strict   bool               // values have no zero, and requests must give all fields without a default
+	strict   bool               // no zero values: requests must give each field that has no default
 	errors   []string           // names of error variables
 	failures map[string]*schema // error types, by name
 	entities []*entity
@@ -64,8 +64,8 @@ type schema struct {
 	Type       string
 	Format     string
 	Nullable   bool
-	Enum       []json.RawMessage // of an enumeration in a strict program
-	Default    json.RawMessage   // of a field or parameter
+	Enum       []json.RawMessage // the values of an enumeration in a strict program
+	Default    json.RawMessage   // the default of a field or parameter
 	Items      *schema
 	MinItems   int
 	MaxItems   int
@@ -75,8 +75,9 @@ type schema struct {
 	OneOf      []*schema
 	Omitted    []string           `json:"x-sfc-omitted"` // properties that values may lack
 	Hidden     map[string]*schema `json:"x-sfc-hidden"`  // further properties, which values have only within states
-	Pair       []*schema          `json:"x-sfc-pair"`    // the value is a tuple, or an entry of a map, with these items
-	Custom     bool               `json:"x-sfc-custom"`  // a marshaler of the program may write the value instead
+	// Pair has the schemas of the items, if the value is a tuple or an entry of a map.
+	Pair   []*schema `json:"x-sfc-pair"`
+	Custom bool      `json:"x-sfc-custom"` // a marshaler of the program may write the value instead
 }
 
 // values returns the schema of the values of an object that stands for a map, or nil.

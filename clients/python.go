@@ -151,8 +151,9 @@ type pyWriter struct {
 	refs   map[string]string // of the classes of references, by the prefix of the mode, a space and the entity type
 }
 
-// Python returns the files of a package in Python, by their names. It has a synchronous and an asynchronous client, and needs Python 3.15 and
-// httpx. name is the name of the program, for the documentation. openAPI is the description of the program's API.
+// Python returns the files of a package in Python, by their names. It has a synchronous and an
+// asynchronous client, and needs Python 3.15 and httpx. name is the name of the program, for the
+// documentation. openAPI is the description of the program's API.
 func (o Options) Python(openAPI []byte, name string) (map[string][]byte, error) {
 	p, err := describe(openAPI)
 	if err != nil {
