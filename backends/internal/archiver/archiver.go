@@ -15,9 +15,10 @@
 // Invariant: a batch leads from the state at the position before it to the state at its own. If anything else has changed the database,
 // such as a repair or an earlier release, the next batch skips a position. No restore passes a missing position, so a new base follows.
 //
-// Invariant: each listing is compared with what the folder remembers of the previous one. Whatever
-// the writer cannot explain is an [archive.Finding], and nothing is deleted while a finding is
-// open. A server without replication also compares before it serves (start.go).
+// Invariant: each listing of the archive is compared with what the data folder remembers of the
+// previous listing. Any difference that the writer cannot explain is an [archive.Finding], and
+// nothing is deleted from the archive while a finding is open. A server without replication also
+// makes this comparison before it starts to serve (start.go).
 package archiver
 
 import (
@@ -43,11 +44,11 @@ type Settings struct {
 	Retention time.Duration
 	Spool     int64 // MiB
 
-	// Only the target native has the next flags.
+	// Only the target native has the flags for the next fields; see [Settings.StartFlags].
 	check, restoreIfEmpty, resumes bool
 
 	// [Settings.OfShard] sets the next fields.
-	whole  string // the location that has the folders of all shards
+	whole  string // the parent location, which contains the archives of all shards
 	shards int
 }
 
@@ -116,9 +117,11 @@ func (s Settings) Open(p *runner.Program, log *slog.Logger, metrics prometheus.R
 	return a, nil
 }
 
-// warnIfInside warns if the archive is inside the server's data folder, given the database's.
+// warnIfInside logs a warning if the archive is inside the server's data folder. data is the folder
+// of the database.
 func (a *Archiver) warnIfInside(data string, role Role) {
-	if role == Mirror { // It has a subfolder.
+	// A mirror's database is in a subfolder of the data folder.
+	if role == Mirror {
 		data = filepath.Dir(data)
 	}
 	if a.folder != "" && isInside(a.folder, data) {
@@ -126,7 +129,7 @@ func (a *Archiver) warnIfInside(data string, role Role) {
 	}
 }
 
-// isInside reports whether a path is that of the folder dir, or below it.
+// isInside reports whether path is the folder dir, or is below dir.
 func isInside(path, dir string) bool {
 	below, err := filepath.Rel(resolve(dir), resolve(path))
 	return err == nil && filepath.IsLocal(below)
@@ -134,7 +137,8 @@ func isInside(path, dir string) bool {
 
 // resolve returns an absolute path without symbolic links. The path need not exist.
 func resolve(path string) string {
-	path, _ = filepath.Abs(path) // Without a working folder, only a warning is wrong.
+	// Abs only fails if there is no working directory, and that can only make a warning wrong.
+	path, _ = filepath.Abs(path)
 	resolved, err := filepath.EvalSymlinks(path)
 	if parent := filepath.Dir(path); err != nil && parent != path {
 		return filepath.Join(resolve(parent), filepath.Base(path))
@@ -152,24 +156,24 @@ type Archiver struct {
 	Interval  time.Duration // between two uploads of commits
 	Log       *slog.Logger
 
-	Unchecked      bool // a folder serves even if it is behind the archive
+	Unchecked      bool // serve a data folder even if it is behind the archive
 	RestoreIfEmpty bool
-	Resumes        bool // the processes are not held after that restore
+	Resumes        bool // do not hold the processes after a restore by RestoreIfEmpty
 
-	folder string // the location, unless it is in S3
+	folder string // the path of the archive, or "" if the archive is in S3
 
-	// The next two fields are zero unless the archive is that of one of several shards.
-	whole  archive.Store // has the folders of all shards
+	// The next two fields are zero unless this archive belongs to one shard of a sharded mirror.
+	whole  archive.Store // contains the archives of all shards
 	shards int
 
 	closed atomic.Pointer[formerFolder] // the mirror's folder that was closed last
 
 	writer                  atomic.Pointer[Writer] // nil on a standby
 	spooled, failures, gaps atomic.Int64
-	findings                atomic.Int64  // the open ones
-	earliest                atomic.Int64  // time that can be restored
-	pruningFailed           atomic.Int64  // 1 if the last attempt has
-	isGapCounted            atomic.Bool   // since the last base
+	findings                atomic.Int64  // number of open findings
+	earliest                atomic.Int64  // earliest time that can be restored, in Unix seconds
+	pruningFailed           atomic.Int64  // 1 if the last attempt to prune has failed
+	isGapCounted            atomic.Bool   // a gap has been counted since the last base
 	offset                  atomic.Uint64 // see Follow
 	unstamped               atomic.Int64  // the time since which the leader has stamped no batch, or 0
 }

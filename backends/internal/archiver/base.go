@@ -32,7 +32,8 @@ const (
 // partSize is the size of the parts of a base, in bytes before compression.
 const partSize = 4 << 20
 
-// readBackEvery is how often the newest base is read, to find damage before a restore does.
+// readBackEvery is how often the newest base is read back, so that damage is found before a restore
+// needs the base.
 const readBackEvery = 24 * time.Hour
 
 // maintain compares the archive with what was uploaded. It deletes what has expired, and writes a base if one is due.
@@ -71,13 +72,16 @@ func (u *upload) maintain() error {
 	return errors.Join(err, uncompared)
 }
 
-// renew writes a base if one is due, reads the newest base back, and shows rivals that the writer
-// runs.
+// renew writes a base if one is due, and reads the newest base back to check it. If another
+// timeline writes to the archive (see [archive.Coverage.Rival]), renew also makes a commit now and
+// then, to show that this writer is still running.
 func (u *upload) renew(c *archive.Catalog, v archive.Coverage, now archive.Time) error {
 	if reason := u.whyBase(v, now); reason != "" {
 		parts, err := u.writeBase(reason)
 		if err == nil {
-			_, err = u.readBack(c, parts) // A store that damages each base gets one for each listing.
+			// If the new base is damaged, do not trigger another listing at once. A store that damages every
+			// base then gets only one base per periodic listing.
+			_, err = u.readBack(c, parts)
 		}
 		return err
 	}
@@ -101,7 +105,8 @@ func (u *upload) renew(c *archive.Catalog, v archive.Coverage, now archive.Time)
 	return err
 }
 
-// countGap reports that only a new base can continue the archive, once until that base.
+// countGap counts and logs a gap, after which only a new base can continue the archive. Further
+// calls do nothing until that base is written.
 func (u *upload) countGap() {
 	if wasCounted := u.isGapCounted.Swap(true); !wasCounted {
 		u.gaps.Add(1)
@@ -109,8 +114,9 @@ func (u *upload) countGap() {
 	}
 }
 
-// prune deletes what has expired, unless a finding is open. After a failure, the next listing tries
-// again, and downloads no base twice. An earlier attempt would cost a listing of all objects.
+// prune deletes the expired objects, unless a finding is open. After a failure, prune runs again
+// with the next listing, and does not download the bases that it has already checked. It does not
+// retry sooner, because each attempt costs a listing of all objects.
 func (u *upload) prune(c *archive.Catalog) {
 	if u.findings.Load() > 0 {
 		return
@@ -180,8 +186,8 @@ func (u *upload) snapshot() (*pebble.Snapshot, archive.Point, error) {
 	return r.db.NewSnapshot(), p, nil
 }
 
-// writeBase uploads the database key by key, and returns the objects. Unlike its files, that has no
-// deleted values, and needs no room on the disk.
+// writeBase uploads the database key by key, and returns the objects of the new base. Unlike a copy
+// of the database's files, such a base contains no deleted values, and needs no disk space.
 func (u *upload) writeBase(reason string) (parts []archive.Object, err error) {
 	snapshot, p, err := u.snapshot()
 	if err != nil {
@@ -196,7 +202,9 @@ func (u *upload) writeBase(reason string) (parts []archive.Object, err error) {
 	var b pebble.Batch
 	flush := func() error {
 		err := u.persist(func() error { return u.write(o, b.Repr()) })
-		o.Size = int64(b.Len()) // It is about that of the object, and sets the time limit of a read.
+		// The size of the batch approximates the size of the object. It determines the time limit for
+		// reading the object back.
+		o.Size = int64(b.Len())
 		parts = append(parts, o)
 		o.Number++
 		b.Reset()

@@ -1,4 +1,5 @@
-// This file compares a data folder with its archive, and raises what the writer cannot explain.
+// This file compares a data folder with its archive, and raises a finding for each difference that
+// the writer cannot explain.
 
 package archiver
 
@@ -14,8 +15,9 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
-// compare lists the archive, raises its findings, and then stores the memory of the listing. The
-// result has the commits up to shipped, unless they are lost.
+// compare lists the archive, raises the findings of that listing, and then stores what the next
+// comparison must remember. The returned catalog has the commits up to the position shipped, unless
+// the archive has lost them.
 func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	m, began := u.w.recall()
 	l, err := confirmed(func() (listing, error) { return u.list(shipped, m, began) })
@@ -27,7 +29,8 @@ func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 		return nil, err
 	}
 	if len(l.found) > 0 {
-		// To a leader whose term has ended, its successor looks like a fork. Such a leader cannot commit.
+		// To a leader whose term has ended, its successor's timeline looks like a fork. Such a leader
+		// cannot commit, so an empty commit stops it here, before it raises a false finding.
 		if err := u.remember(func(*memory) {}); err != nil {
 			return l.Catalog, err
 		}
@@ -40,7 +43,7 @@ func (u *upload) compare(shipped uint64) (*archive.Catalog, error) {
 	return l.Catalog, u.remember(func(m *memory) { m.Memory, m.Copy, u.w.listed = l.memory, 0, l.at })
 }
 
-// A listing is a catalog that is compared with a memory.
+// A listing is a catalog of the archive, with the result of comparing it with the folder's memory.
 type listing struct {
 	*archive.Catalog
 	at     time.Time
@@ -59,15 +62,19 @@ func confirmed(list func() (listing, error)) (listing, error) {
 	return l, err
 }
 
-// list compares a listing with the memory m, whose clock was read at the time began.
+// list lists the archive, and compares the listing with the memory m. began is the time at which
+// the clock in m was read.
 func (u *upload) list(shipped uint64, m memory, began time.Time) (l listing, err error) {
 	if l.Catalog, err = archive.Load(u.ctx, u.Store, u.header); err != nil {
 		return l, err
 	}
 	l.at = time.Now()
-	// A kill hides up to one period since the last listing, and a restart may take as long again.
+	// The stored clock is that of the last listing, so it can be up to one period old when the server
+	// is killed. The restart may take another period.
 	clock, tolerance := m.Clock, 2*u.period()
-	if clock.Read == 0 { // A new mirror would otherwise prune the other mirrors by a wrong clock.
+	// A new mirror has no stored clock, so it estimates one from the archive. Otherwise a wrong system
+	// clock could make it prune the objects of the other mirrors.
+	if clock.Read == 0 {
 		clock = l.GuessClock(u.header.ID(), tolerance)
 	}
 	clock, jumps := clock.Advance(archive.Now(), l.at.Sub(began), tolerance, u.Retention)
@@ -93,8 +100,8 @@ func (u *upload) list(shipped uint64, m memory, began time.Time) (l listing, err
 	return l, err
 }
 
-// raise stores the new ones among some findings, and reports all open findings in the metric and
-// the log.
+// raise stores those of the given findings that the archive does not have yet. It then reports all
+// open findings in the metric and the log.
 func (u *upload) raise(c *archive.Catalog, found ...archive.Finding) (err error) {
 	var unstored []archive.Finding
 	for _, f := range slices.DeleteFunc(found, c.Knows) {
@@ -134,7 +141,7 @@ func (u *upload) report(id archive.ID, read func() archive.Finding) {
 		"finding", f.Text, "accept", f.AcceptCommand(u.Location))
 }
 
-// awaitAcceptance causes a listing once all open findings are accepted.
+// awaitAcceptance triggers a new listing if an operator has accepted all open findings.
 func (u *upload) awaitAcceptance() error {
 	open := u.open.Load()
 	isOpen := func(id archive.ID) bool { return !archive.IsAccepted(u.ctx, u.Store, id) }
@@ -145,7 +152,7 @@ func (u *upload) awaitAcceptance() error {
 	return nil
 }
 
-// errStopped is the error for a change of the memory after the writer's last commit.
+// errStopped is returned for an attempt to change the memory after the writer has stopped.
 var errStopped = errors.New("the timeline has ended")
 
 // remember commits a change of the memory, in a batch for which [OnlyRemembers] is true.

@@ -1,9 +1,10 @@
 // This file keeps a mirror from forgetting its archive when a snapshot replaces its data folder.
 //
-// The memory in a snapshot is that of another gateway, so the new folder begins without one.
-// Suppose that the archive is deleted just before. The new folder would write a base, and nobody
-// would learn that the last week is gone. So the former folder leaves its memory in a file, and the
-// next writer first looks for the losses that the former folder would have found after a restart.
+// The memory in a snapshot belongs to another gateway, so the new folder begins without a memory.
+// Suppose that the archive is deleted just before the folder is replaced. The new folder would
+// write a base, and nobody would learn that last week's history is gone. So the former folder
+// leaves its memory in a file. The next writer first uses that file to look for the losses that the
+// former folder would have found after a restart.
 
 package archiver
 
@@ -21,7 +22,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
-// formerFile is beside a mirror's data folder, and has a formerFolder as JSON.
+// formerFile is the name of a file next to a mirror's data folder. The file contains a formerFolder
+// as JSON.
 const formerFile = "archive-memory.v1"
 
 // A formerFolder is what a closed data folder would know at its next start.
@@ -29,7 +31,8 @@ type formerFolder struct {
 	Lineage archive.Lineage `json:"lineage"`
 	Shipped uint64          `json:"shipped"`
 	Memory  archive.Memory  `json:"memory"`
-	// Later has the timelines of the folders that were replaced while this one waited for its comparison.
+	// Later has the timelines of later folders that were themselves replaced before this folder's
+	// memory was compared with the archive.
 	Later []archive.Branch `json:"later,omitempty"`
 
 	path string // of its formerFile
@@ -55,8 +58,9 @@ func (r *Recorder) noteClosed() {
 	})
 }
 
-// Abandon must be called before a mirror removes the data folder that it has closed last. If the
-// memory of an earlier folder still waits for its comparison, Abandon keeps that memory.
+// Abandon saves the memory of the data folder that a mirror has closed last. It must be called
+// before the mirror removes that folder. If the saved memory of an earlier folder has not been
+// compared with the archive yet, Abandon keeps the earlier memory instead.
 func (a *Archiver) Abandon() {
 	if a == nil {
 		return
@@ -90,19 +94,22 @@ func (f *formerFolder) write() error {
 	return os.Rename(file.Name(), f.path)
 }
 
-// successors returns the timelines of a later folder, given its lineage and its first own position.
-// They have pruned nothing while f has waited, so they must not count as another mirror that explains
-// a loss.
+// successors returns the timelines that a later folder has begun. l is that folder's lineage, and
+// origin is the first position that the folder has written itself. These timelines have pruned
+// nothing while f was waiting for its comparison. So the comparison must not take them for another
+// mirror whose pruning explains a loss.
 func (f *formerFolder) successors(l archive.Lineage, origin uint64) []archive.Branch {
 	return slices.DeleteFunc(slices.Clone(l.Branches), func(b archive.Branch) bool {
-		isFormer := f.Lineage.At(b.First) == b.ID // After a crash, the former folder may still be in use.
+		// After a crash, the former folder may still be in use, so l may have its timelines.
+		isFormer := f.Lineage.At(b.First) == b.ID
 		return b.First < origin || isFormer
 	})
 }
 
 var errDamaged = errors.New("the file is damaged")
 
-// readFormer reads a formerFile. It returns errDamaged only for a text that it has read whole.
+// readFormer reads a formerFile. It returns errDamaged only if it could read the whole file and the
+// content is invalid, and not for an I/O error.
 func readFormer(path string) (f formerFolder, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -135,7 +142,8 @@ func (u *upload) former() (*formerFolder, error) {
 	return &f, nil
 }
 
-// compareFormer raises the losses that only a former folder can show, and then forgets that folder.
+// compareFormer compares the archive with the memory of a former folder, if there is one. It raises
+// a finding for each loss, and then deletes that memory.
 func (u *upload) compareFormer() error {
 	f, err := u.former()
 	if f == nil {
@@ -151,7 +159,8 @@ func (u *upload) compareFormer() error {
 	return os.RemoveAll(f.path)
 }
 
-// listFormer lists the archive without the timelines of the folders after f.
+// listFormer lists the archive and compares it with the memory in f. The listing omits the
+// timelines of the folders that have replaced f.
 func (u *upload) listFormer(f *formerFolder) (listing, error) {
 	m, _ := u.w.recall()
 	own := slices.Concat(f.Later, f.successors(u.header.Lineage, m.Origin))

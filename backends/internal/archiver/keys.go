@@ -60,9 +60,10 @@ func stampOf(batch []byte) (s stamp, err error) {
 	}
 }
 
-// OnlyRemembers reports whether an encoded batch changes nothing but the memory of the listings.
-// Such a batch keeps the position, and describes the archive, not the data. So a replicated log may
-// lose the batch: a folder that lacks it at worst takes an expired base for a lost one.
+// OnlyRemembers reports whether an encoded batch changes nothing but the memory of the archive's
+// listings. Such a batch does not advance the position, and describes the archive, not the data. So
+// a replicated log may lose the batch. At worst, a folder that lacks the batch reports an expired
+// base as lost.
 func OnlyRemembers(batch []byte) bool {
 	r := batchrepr.Read(batch)
 	for _, want := range [][]byte{keyMemory, keyStamp} {

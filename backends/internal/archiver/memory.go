@@ -15,16 +15,19 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
-// A memory is the value of keyMemory. It passes through the replicated log, so a new leader has it.
+// A memory is what a data folder remembers of its archive. It is stored under keyMemory, and passes
+// through the replicated log, so that a new leader has it too.
 type memory struct {
 	archive.Memory
-	Timeline archive.ID   `json:"timeline"`           // of its writer
-	Copy     archive.ID   `json:"copy,omitempty"`     // began in a copy of the folder, and has no finding yet
-	Base     uint64       `json:"base,omitempty"`     // the position of the base that was last read back
-	BaseRead archive.Time `json:"baseRead,omitempty"` // and the time
+	Timeline archive.ID `json:"timeline"` // the timeline that has written the memory
+	// Copy is a timeline that began in a copy of the data folder, until a finding has reported it.
+	Copy     archive.ID   `json:"copy,omitempty"`
+	Base     uint64       `json:"base,omitempty"`     // position of the base that was last read back
+	BaseRead archive.Time `json:"baseRead,omitempty"` // when that base was read back
 
-	// Ends is only set from the restore of an archive until the next commit. It has the last
-	// position of each timeline, so that the restore explains no commit that has come later.
+	// Ends is set only between a restore from the archive and the next commit. It has the last
+	// position of each timeline at the time of the restore. The restore explains why the folder lacks
+	// the commits up to these positions, but it does not explain later commits.
 	Ends map[archive.ID]uint64 `json:"ends,omitempty"`
 }
 
@@ -69,24 +72,30 @@ const (
 	Mirror              // from the feed of a cluster
 )
 
-// Marks are the files with which a restore marks a data folder. They stay when it serves.
+// Marks describes the marker files that a restore leaves in a data folder. The files remain after a
+// server has started on the folder.
 type Marks struct {
-	Backup string       // the checksum of a backup file, or ""
-	IsHeld bool         // the only mark after the restore of an archive by release 971087c0
-	At     archive.Time // of the restore
+	Backup string // the checksum of a backup file, or ""
+	// IsHeld says that the processes are held. Release 971087c0 leaves no other mark when it restores
+	// an archive.
+	IsHeld bool
+	At     archive.Time // the time of the restore
 }
 
 // An origin says what has happened to a data folder since its last commit.
 type origin struct {
-	isNew  bool // it has no spool, like a new folder, a backup and a snapshot
+	isNew  bool // the folder has no spool: it is new, or comes from a backup or a snapshot
 	isCopy bool // its files were copied
 	Marks
 	isMarked bool // the marks are newer than the last commit
 
-	accepted map[archive.ID]uint64 // like memory.Ends, if an operator has accepted that it is behind
+	// accepted is like memory.Ends. It is set if an operator has accepted that the folder is behind
+	// the archive.
+	accepted map[archive.ID]uint64
 }
 
-// identityFile is in the spool folder, and has the [folder.Identity] of that folder.
+// identityFile is the name of a file in the spool folder, which contains the [folder.Identity] of
+// the spool folder.
 const identityFile = "identity.v1"
 
 // findOrigin inspects the data folder, before the first commit.
@@ -102,11 +111,13 @@ func (r *Recorder) findOrigin(marks Marks) (o origin) {
 
 // claim stores the identity of a spool folder.
 func claim(spool string) {
-	// Without the file, a copy is only found when it and its original have different commits.
+	// A failure is tolerable. Without the file, a copy of the data folder is still detected, but only
+	// once the copy and the original have different commits.
 	_ = os.WriteFile(filepath.Join(spool, identityFile), []byte(folder.Identity(spool)), 0o600)
 }
 
-// memoryAfter returns the memory with which a timeline begins, given that of its parent.
+// memoryAfter returns the memory with which the timeline child begins. m is the memory of its
+// parent timeline.
 func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
 	backup := cmp.Or(o.Backup, m.Choice.Backup)
 	fresh := archive.Memory{Origin: child.First, Floor: m.Floor, Holes: m.Holes, Clock: m.Clock}
@@ -124,7 +135,8 @@ func (o origin) memoryAfter(m memory, child archive.Branch, role Role) memory {
 	case role == Mirror && o.isNew: // The gateway that wrote the snapshot may have another archive.
 		fresh.Choice, fresh.Others, fresh.Clock = m.Choice, m.Others, archive.Clock{}
 		m = memory{Memory: fresh}
-	case role != Mirror && o.isCopy: // All mirrors of a cluster have the same transactions.
+	// A copy of a mirror is harmless, because all mirrors of a cluster apply the same transactions.
+	case role != Mirror && o.isCopy:
 		m.Copy = child.ID
 	}
 	m.Timeline, m.Choice.Backup = child.ID, backup

@@ -46,12 +46,12 @@ type Recorder struct {
 	seal      uint64
 	spool     spool
 	origin    origin // the zero value after the first commit with a new position
-	isClaimed bool   // the spool has its identity
+	isClaimed bool   // the spool's identityFile has been written
 	explained uint64 // the last position that was skipped, or dropped from the spool
 }
 
-// Attach returns the recorder of a database, which must be closed before that. In the role Alone,
-// Attach refuses a database that is behind its archive.
+// Attach returns a recorder for db. Close the recorder before closing db. If role is Alone, Attach
+// returns an error for a database that is behind its archive, unless a.Unchecked is set.
 func (a *Archiver) Attach(db Database, role Role, marks Marks) (*Recorder, error) {
 	r := &Recorder{a: a, db: db, role: role, warning: rate.Sometimes{Interval: time.Minute}}
 	r.spool.dir = filepath.Join(db.Dir(), SpoolFolder)
@@ -122,7 +122,9 @@ func (r *Recorder) Commit(b *pebble.Batch, o *pebble.WriteOptions, batches ...[]
 	if err := r.db.Commit(b, pebble.Sync); err != nil {
 		return err
 	}
-	r.spool.drop(last.Shipped) // Until now, the next start would have uploaded these commits again.
+	// The spool keeps uploaded commits until a stored stamp says that they are uploaded. Before that,
+	// a restart would need them, to upload them again.
+	r.spool.drop(last.Shipped)
 	if !r.isClaimed && last.Point != r.stamp.Point {
 		claim(r.spool.dir)
 		r.origin, r.isClaimed = origin{}, true
@@ -145,7 +147,7 @@ func (r *Recorder) record(s stamp, batch []byte) {
 	}
 }
 
-// giveUp drops the spool, whose last commit is at most p.
+// giveUp discards the whole spool, which has no commit after p, and counts a gap.
 func (r *Recorder) giveUp(p archive.Point, reason string) {
 	r.spool.drop(math.MaxUint64)
 	r.explained = p.Position

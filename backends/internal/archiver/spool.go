@@ -44,8 +44,8 @@ func (s *spool) path(first uint64) string {
 	return filepath.Join(s.dir, fmt.Sprintf("%020d.v1", first))
 }
 
-// firstOf returns the first position in a file, or 0 if its name is not that of a file with
-// records.
+// firstOf returns the first position in the spool file with the given name. It returns 0 if the
+// name is not that of a file of records.
 func firstOf(name string) uint64 {
 	first, _ := strconv.ParseUint(strings.TrimSuffix(name, ".v1"), 10, 64)
 	return first
@@ -54,8 +54,9 @@ func firstOf(name string) uint64 {
 // fileSize returns the size at which a file is complete. Each becomes one object.
 func (s *spool) fileSize() int64 { return min(4<<20, s.limit/8) }
 
-// undoCreation deletes a spool that has only the record of a first commit, which a kill has
-// prevented. The data folder then counts as new again. The last commit has the given position.
+// undoCreation deletes a spool that contains only the record of a first commit that never happened,
+// because the server was killed between writing the record and committing. The data folder then
+// counts as new again. position is that of the database's last commit.
 func (s *spool) undoCreation(position uint64) {
 	files, _ := os.ReadDir(s.dir)
 	if len(files) == 1 && firstOf(files[0].Name()) > position {
@@ -142,7 +143,8 @@ func (s *spool) find(position uint64) (spoolFile, bool) {
 	return s.files[i], true
 }
 
-// firstAfter returns where the first file after a position begins, or the largest number.
+// firstAfter returns the first position of the first file that begins after the given position, or
+// math.MaxUint64 if there is no such file.
 func (s *spool) firstAfter(position uint64) uint64 {
 	for _, f := range s.files {
 		if f.first > position {

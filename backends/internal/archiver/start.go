@@ -18,8 +18,8 @@ const (
 	patienceWhenEmpty = 30 * time.Second
 )
 
-// Begin must be called before a server without replication creates its database. It returns the
-// plan of a restore if the server is to begin with one, and an error if the server must not begin.
+// Begin must be called before a server without replication creates its database. It returns a plan
+// if the server should first restore the archive, and an error if the server must not start.
 func (a *Archiver) Begin(ctx context.Context) (*archive.Plan, error) {
 	if a == nil || a.Unchecked && !a.RestoreIfEmpty {
 		return nil, nil
@@ -50,7 +50,8 @@ var errShards = errors.New("has the shards of a mirror: restore them with `sfc r
 
 func (a *Archiver) listForEmptyFolder(ctx context.Context) (*archive.Catalog, error) {
 	if a.folder != "" && !a.RestoreIfEmpty {
-		_ = os.Mkdir(a.folder, 0o750) // Not its parent, which may be on a disk that is not mounted.
+		// Do not create the parent folders: they may be missing because a disk is not mounted.
+		_ = os.Mkdir(a.folder, 0o750)
 	}
 	store := a.patientStore()
 	limited, cancel := context.WithTimeout(ctx, patienceWhenEmpty)
@@ -71,8 +72,9 @@ func (a *Archiver) patientStore() archive.Store {
 	})
 }
 
-// planLatest returns the plan for the latest state, or nil if the archive is empty. It leaves
-// each choice to an operator.
+// planLatest returns the plan that restores the latest state, or nil if the archive is empty. If
+// the restore requires a decision, such as one between two histories, planLatest returns an error
+// and leaves the decision to an operator.
 func (a *Archiver) planLatest(c *archive.Catalog) (*archive.Plan, error) {
 	if open := c.OpenFindings(); len(open) > 0 {
 		return nil, fmt.Errorf("it has the open finding %v: read and accept it with `sfc archive`, or use `sfc restore`", open[0])
@@ -92,7 +94,8 @@ func (a *Archiver) planLatest(c *archive.Catalog) (*archive.Plan, error) {
 }
 
 // check returns an error if the database is behind its archive. If an operator has accepted that,
-// check notes it in r.origin. If the store does not answer, the first listing compares the two.
+// check records the acceptance in r.origin instead. If the store does not answer, check returns
+// nil, and the first listing compares the database with the archive later.
 func (r *Recorder) check() error {
 	a, ctx := r.a, r.db.Context()
 	lineage, m, err := recall(r.db, r.stamp.Point)
@@ -105,7 +108,9 @@ func (r *Recorder) check() error {
 		return nil
 	}
 	m = r.origin.memoryAfter(m, archive.Branch{First: r.stamp.Position + 1}, Alone)
-	if isFromFile { // Commits since the restore are only a finding.
+	// Commits that have reached the archive since the restore do not prevent the start. They only
+	// cause a finding.
+	if isFromFile {
 		m.Choice.At = archive.Latest
 	}
 	store := a.patientStore()
@@ -147,7 +152,7 @@ func (a *Archiver) admit(ctx context.Context, c *archive.Catalog, p archive.Poin
 	return false, fmt.Errorf("%w: %s; to go on without them, %s", f, restore, accept)
 }
 
-// IsOutdated reports whether an operator has accepted that the database lacks newer commits. As
-// after a restore, its processes may have gone on in those commits. It must be called before the
-// first commit.
+// IsOutdated reports whether an operator has accepted that the database lacks newer commits of the
+// archive. As after a restore, the database's processes may already have advanced in those commits.
+// IsOutdated must be called before the first commit.
 func (r *Recorder) IsOutdated() bool { return r.origin.accepted != nil && r.stamp.Position > 0 }

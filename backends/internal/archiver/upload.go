@@ -39,15 +39,15 @@ type upload struct {
 
 	open atomic.Pointer[[]archive.ID] // the open findings at the last listing
 
-	forced *rate.Limiter // of the bases that erasures force
+	forced *rate.Limiter // limits the bases that erasures force
 
 	// Only maintain uses the next fields.
 	intact   []archive.Object
 	reported map[archive.ID]time.Time // when each finding was last logged
-	alarm    rate.Sometimes           // of a missing folder
-	warning  rate.Sometimes           // of failed pruning
-	// forks has the root and the finding of each fork whose finding was open at the last listing. A
-	// fork that grows gets no further finding until that one is accepted.
+	alarm    rate.Sometimes           // limits the errors logged for a missing archive folder
+	warning  rate.Sometimes           // limits the warnings about failed pruning
+	// forks maps the root timeline of each fork to its finding, if that finding was open at the last
+	// listing. A fork that keeps growing gets no new finding until its open finding is accepted.
 	forks map[archive.ID]archive.ID
 }
 
@@ -74,7 +74,9 @@ func (u *upload) run() {
 	defer u.cancel()
 	var maintaining sync.WaitGroup
 	maintaining.Go(func() { u.repeat(u.maintain, u.period(), 60*u.Interval, u.changed) })
-	if u.followsRestore() { // The previous server may still run, which only its next commits show.
+	// After a restore, the previous server may still be running. Only its next commits can reveal
+	// that, so list the archive again soon.
+	if u.followsRestore() {
 		defer time.AfterFunc(60*u.Interval, func() { wake(u.changed) }).Stop()
 	}
 	maintaining.Go(func() { u.repeat(u.awaitAcceptance, 10*u.Interval, 0, nil) })
@@ -177,8 +179,9 @@ func (u *upload) ship() error {
 	return nil
 }
 
-// createFolder creates the folder of the archive, unless the data folder or a former one has
-// uploaded commits. Then a missing folder usually means a disk that is not mounted.
+// createFolder creates the folder of the archive, unless this data folder or a former one has
+// already uploaded commits. In that case, a missing archive folder usually means that a disk is not
+// mounted.
 func (u *upload) createFolder() {
 	m, _ := u.w.recall()
 	former, err := u.former()
@@ -197,8 +200,10 @@ func (u *upload) createFolder() {
 	_ = mkdir(u.folder, 0o750) // The next write reports a failure.
 }
 
-// next returns the next object with commits, or a gap if the spool lacks the next commit. No base can precede the present state, so
-// an explained gap covers the rest of the spool too, unless a base has begun in it.
+// next returns the next object with commits, or a gap if the spool lacks the next commit. If the
+// reason for the gap is known, the gap also covers the rest of the spool: a new base can only be
+// made of the present state, so no restore could use those commits. The exception is a base that
+// has already begun within the spool; the gap then ends at that base.
 func (u *upload) next() (archive.Object, []byte) {
 	r := u.w.r
 	u.w.mu.Lock() // so the file has no commit after last
@@ -224,8 +229,9 @@ func (u *upload) next() (archive.Object, []byte) {
 	if isDropped || isRestored || isSkipped {
 		return gap, nil
 	}
-	// The stamp may be older than the last upload, so the archive may have the missing commits. Then
-	// the rest of the spool continues them.
+	// The stored stamp may be older than the last upload, so the archive may already have the commits
+	// that the spool lacks. In that case the rest of the spool continues them, so the gap must end
+	// where the spool resumes.
 	gap.Last = min(gap.Last, resumes-1)
 	return gap.Unexplained(), nil
 }
@@ -252,7 +258,8 @@ func (u *upload) shipErasures(in *archive.Object) error {
 		w.mu.Lock()
 		w.sent = s.Position
 		w.mu.Unlock()
-		if u.forced.Tokens() >= 1 { // otherwise no base may follow yet, and a listing costs money
+		// Trigger a listing only if the rate limit allows a new base, because listings cost money.
+		if u.forced.Tokens() >= 1 {
 			wake(u.changed)
 		}
 	}

@@ -28,7 +28,7 @@ type Writer struct {
 	mu        sync.Mutex // held during a commit; it is locked before r.mu
 	lineage   archive.Lineage
 	memory    memory
-	listed    time.Time // when the writer has last read the clock for the memory, or has begun
+	listed    time.Time // when the clock in memory was last read, or when the writer was created
 	upload    *upload   // nil unless the writer is started
 	suspended bool
 	skips     bool   // the next commit skips a position
@@ -107,8 +107,8 @@ func (w *Writer) stampAndCommit(b *pebble.Batch, note Note) error {
 	return nil
 }
 
-// fork adds the beginning of a new timeline to b, after the commit before. The caller must hold
-// w.mu.
+// fork adds to b the start of the new timeline child, which follows the commit named by before. The
+// caller must hold w.mu.
 func (w *Writer) fork(b *pebble.Batch, before archive.Point, from origin, child archive.Branch) (archive.Lineage, error) {
 	l, m, err := recall(w.r.db, before)
 	if err != nil {
