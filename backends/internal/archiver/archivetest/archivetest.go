@@ -32,9 +32,9 @@ type Archive struct {
 
 	Unreachable atomic.Bool  // nothing can be listed
 	Immutable   atomic.Bool  // nothing can be deleted
-	Listings    atomic.Int64 // of all objects
+	Listings    atomic.Int64 // number of listings of the whole archive
 
-	BeforeList atomic.Pointer[func()] // is called once, by the next listing
+	BeforeList atomic.Pointer[func()] // called once, at the start of the next listing
 
 	t *testing.T
 }
@@ -123,7 +123,7 @@ func (a *Archive) Findings() string {
 	return strings.Join(texts, "\n")
 }
 
-// Accept accepts all findings, also those for which a server has refused to start.
+// Accept accepts all findings, including those that have made a server refuse to start.
 func (a *Archive) Accept() {
 	files, err := filepath.Glob(filepath.Join(a.Dir, "findings", "r*"))
 	require.NoError(a.t, err)
