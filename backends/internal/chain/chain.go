@@ -12,8 +12,9 @@ package chain
 
 // An ID identifies a record. The first valid record of a log follows the zero ID.
 type ID struct {
-	// Writer is random for each claim, and the records of the claim's term share it. A counter in
-	// the data folder would repeat after the loss of the folder.
+	// Writer is chosen at random for each claim, and all records of the claim's term share it. A
+	// counter in the data folder would not do, because it would repeat values after the folder is
+	// lost.
 	Writer [16]byte
 	// Sequence grows with each send, also if the send repeats a record; loss.go explains why.
 	Sequence uint64
@@ -34,20 +35,21 @@ func (p Position) IsEmpty() bool { return p.Tip == ID{} }
 type State struct {
 	Position
 	Settled Position // the last position that is not within a batch; only there can a server resume
-	// Changed is the position of the last valid record that has changed data: a batch with data, or
-	// the first record of the log, which says with which data the log begins.
+	// Changed is the position of the last valid record that has changed data. That record is either a
+	// batch with data, or the first record of the log, which determines the initial data.
 	Changed Position
 	chunks  []byte
 }
 
-// Resume returns the state that had the given [State.Settled] and [State.Changed]. A caller that
-// does not know changed must pass settled for it.
+// Resume returns a state with the given [State.Settled] and [State.Changed], positioned at settled.
+// A caller that does not know changed must pass settled for both.
 func Resume(settled, changed Position) State {
 	return State{Position: settled, Settled: settled, Changed: changed}
 }
 
-// Step takes the next record of the log, and reports whether it is valid. For a valid [Batch] it also returns the whole batch.
-// isNoData reports whether a whole batch is, like a heartbeat, one that the log may lose.
+// Step takes the next record of the log, and reports whether it is valid. For a valid [Batch] it
+// also returns the whole batch. The function isNoData must report whether a whole batch changes no
+// data, so that the log may lose it like a heartbeat.
 func (s *State) Step(offset int64, r Record, isNoData func(batch []byte) bool) (batch []byte, valid bool) {
 	s.Next, s.Bytes = offset+1, s.Bytes+int64(headerSize+len(r.Data))
 	if valid = r.Kind != Notice && r.Follows == s.Tip; !valid {
@@ -75,8 +77,9 @@ func (s *State) Step(offset int64, r Record, isNoData func(batch []byte) bool) (
 // the writer must read the log, because a claim may precede the record.
 func (s *State) IsNext(offset int64) bool { return offset == s.Next }
 
-// Outcome reports whether the fate of a record is decided, and whether the record or one of its
-// repetitions is valid. The writer must ask after each step, and must send no other record before.
+// Outcome reports whether it is known yet if r is valid, and if so, whether r or a repetition of r
+// is valid. The writer must call Outcome after each [State.Step], and must send no other record
+// until the outcome is decided.
 func (s *State) Outcome(r Record) (decided, valid bool) {
 	return s.Tip != r.Follows, s.Tip.Writer == r.ID.Writer && s.Tip.Sequence >= r.ID.Sequence
 }

@@ -8,18 +8,19 @@
 //
 // While the log has the offset of a3, the server finds b1 there. Once that is trimmed, only [Ends] shows that the term of a has ended with a2.
 //
-// Invariant: a folder has the same data at all positions from [State.Changed] to its tip. So the
-// loss matters only if the log lacks the record at Changed. If a2 is a batch and a3 a heartbeat,
-// the server falls back to a2, and reads on with b1.
+// Invariant: a folder has the same data at all positions from [State.Changed] to its tip. So a loss
+// matters only if the log lacks the record at Changed. In the example, if a2 is a batch and a3 is a
+// heartbeat, the server falls back to a2, and continues with b1.
 //
-// A writer may thus outlive the loss of its own records. Two rules for ids keep such a writer from
-// hiding the loss of a batch from another server:
+// A writer may therefore keep running after the log has lost some of its own records. Two rules for
+// ids keep such a writer from hiding the loss of a batch from another server:
 //
-//   - No id is sent twice. Suppose that the log loses the heartbeat a3 and the batch a4, and that a
-//     repeats a4. The repetition is invalid, but may land at the former offset of a4. With the same
-//     id, it would convince a server that has applied a4.
-//   - Each claim has a new writer. Suppose that the log loses the claim b1 and the batch b2, and
-//     that b claims the same term again. With the id b3, Ends would say that the term includes b2.
+//   - No id is sent twice. Suppose that the log loses the heartbeat a3 and the batch a4, and that
+//     the writer a repeats a4. The repetition is invalid, but may land at the former offset of a4.
+//     If it had the same id, a server that has applied a4 would conclude that nothing was lost.
+//   - Each claim has a new ID.Writer. Suppose that the log loses the claim b1 and the batch b2, and
+//     that the server b claims the same term again. If that claim had the id b3, Ends would say
+//     that the term includes b2.
 
 package chain
 
@@ -49,9 +50,9 @@ func (s *State) Rewind() {
 	}
 }
 
-// FallBack forgets the records after [State.Changed], and reports whether any of them was valid.
-// A server calls it when the log lacks the tip, and must then find the new tip at its offset. The
-// result false means that the log has lost data.
+// FallBack forgets the records after [State.Changed], and reports whether any of them was valid. A
+// server calls FallBack when the log lacks the tip, and must then find the new tip at its offset.
+// If FallBack returns false, the missing tip had changed data, so the log has lost data.
 func (s *State) FallBack() bool {
 	if s.Tip == s.Changed.Tip {
 		return false
