@@ -36,7 +36,8 @@ func (s *Server) announce(ctx context.Context, o MirrorOptions, hold bool) error
 		return nil
 	}
 	isHeld := hold || state.Held || state.Refusal(true) != nil
-	isFirst := state.Epoch() == 0 || state.ShardCount() > 1 && len(state.Programs()) == 0 // Nothing can wait yet.
+	// At the first deployment, no process can be waiting yet.
+	isFirst := state.Epoch() == 0 || state.ShardCount() > 1 && len(state.Programs()) == 0
 	if s.Config.Role != choice.Functions && !isHeld && !isFirst {
 		var patience time.Duration // a restart after a crash must not wait
 		if state.Newest().Hash != o.Program.Hash {

@@ -264,7 +264,8 @@ func (x *Executor) Call(ctx context.Context, r gateway.Request) gateway.Response
 	}
 	a, fail := x.ask(ctx, txn.Request{
 		ID: r.ID, Client: r.Client, Method: r.Func.Name, Key: r.Key, Arguments: arguments(r.Body), Deadline: r.Deadline, Caller: r.Caller, Trace: r.Trace,
-		Verified: r.Func.Webhook || r.Func.Consumer || strings.HasPrefix(r.ID, webhook.Reserved), // the handler has refused all others
+		// The handler has already refused such requests if they were not verified.
+		Verified: r.Func.Webhook || r.Func.Consumer || strings.HasPrefix(r.ID, webhook.Reserved),
 	})
 	// A final backup waits until the leases from before it have expired. So if one still holds, the backup will contain this request.
 	if fail := x.refusal(context.WithoutCancel(ctx), &r); fail != nil {

@@ -48,7 +48,8 @@ func (o FeedOptions) create() error {
 // replyPartitions is the number of partitions of a new topic of replies. Each gateway reads one.
 const replyPartitions = 8
 
-// openReplies returns the partition of the replies with a key. It creates the topic if that is missing.
+// openReplies returns the partition of the reply topic that has the records with the given key. It
+// creates the topic if the topic is missing.
 func (o FeedOptions) openReplies(key string) (feed.Log, error) {
 	topic := o.Names.Replies()
 	if err := o.Client.CreateBrief(replyPartitions, topic); err != nil {

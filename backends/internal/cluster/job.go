@@ -62,8 +62,9 @@ func (s *ClusterSettings) Resolve(spawn bool) {
 // Slots returns the number of slots that each worker needs.
 func (s *ClusterSettings) Slots() int { return max(1, (s.Parallelism+s.Workers-1)/s.Workers) }
 
-// Manage makes the application's job run in this server's version, and keeps it running. It returns when that version answers, whose
-// [records.Status] has the given version. The gateway must have been started, and the monitor is started here.
+// Manage makes the application's job run in this server's version, and keeps it running. It returns
+// when the job answers probes with a [records.Status] that has the given version. The gateway must
+// have been started; Manage starts the monitor.
 func (a *App) Manage(app flink.Application, version string, o MonitorOptions) error {
 	app.Log, app.Delay = o.Log, o.Delay
 	app.Probe = func(ctx context.Context, own bool) error {

@@ -56,8 +56,9 @@ func (a *App) connected(o MirrorOptions) mirror.Options {
 	return options
 }
 
-// StartMirror starts this server's replicas of the mirror, if it has any, and its access to the others. If the settings name a backup,
-// StartMirror restores it. The engine and the gateway must have been started.
+// StartMirror starts this server's replicas of the mirror, if it has any, and its access to the
+// replicas of other gateways. If the settings name a backup, StartMirror restores it. The engine
+// and the gateway must have been started.
 func (a *App) StartMirror(o MirrorOptions) error {
 	s := a.feed
 	if _, err := os.Stat(filepath.Join(o.Data, storage.Folder)); err == nil && o.Data != "" {
@@ -138,7 +139,8 @@ func (x mirrored) Recorded(ctx context.Context, id string) (*gateway.Record, err
 	return record, nil
 }
 
-// Backup copies the mirror, if this server has all of it in one folder. It implements [gateway.Backuper].
+// Backup copies the mirror, if this server has the whole mirror in one folder. It implements
+// [gateway.Backuper].
 func (a *App) Backup(dir string) error { return a.mirror.Backup(dir) }
 
 // StreamsBackups implements standby.Streamer.

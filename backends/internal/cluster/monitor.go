@@ -19,10 +19,13 @@ import (
 
 // MonitorOptions configure [App.Monitor].
 type MonitorOptions struct {
-	Delay   time.Duration          // how long the engine holds back a response by design
-	Lag     func() (int64, error)  // returns the value of the metric sfc_engine_lag; nil if the engine measures it itself
-	Seen    func([]records.Status) // receives the responses to each probe that all partitions have answered; may be nil
-	Metrics prometheus.Registerer  // may be nil
+	Delay time.Duration // how long the engine holds back a response by design
+	// Lag returns the value of the metric sfc_engine_lag. It is nil if the engine measures the lag
+	// itself.
+	Lag func() (int64, error)
+	// Seen, if not nil, receives the responses to each probe that all partitions have answered.
+	Seen    func([]records.Status)
+	Metrics prometheus.Registerer // may be nil
 	Log     *slog.Logger
 }
 
@@ -160,7 +163,8 @@ func (m *monitor) recovered() {
 		next := m.next
 		m.mu.Unlock()
 		m.ask()
-		wait(context.Background(), next, 3*probeTimeout+2*m.Delay) // longer than a probe with its diagnosis
+		// The time limit is longer than a probe and its diagnosis together.
+		wait(context.Background(), next, 3*probeTimeout+2*m.Delay)
 	}
 }
 

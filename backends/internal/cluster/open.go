@@ -78,9 +78,9 @@ func (c *Config) Choose(target string) (err error) {
 	return nil
 }
 
-// ResponsePartitions returns the number of partitions for a new topic of responses. A gateway reads
-// one random partition, with the responses of all gateways that have chosen it. An engine only
-// writes to the chosen partitions, so the others cost little.
+// ResponsePartitions returns the number of partitions for a new topic of responses. Each gateway
+// chooses one partition at random, and must read the responses of all gateways that have chosen the
+// same partition. An engine writes only to chosen partitions, so unused ones cost little.
 func (c *Config) ResponsePartitions() int {
 	const forManyGateways = 32
 	if c.Engine != option.Remote {
@@ -199,7 +199,8 @@ func (s *Server) prepareFolder() error {
 		s.Started(temporary.Remove)
 		s.Options.Data = temporary.Path
 	}
-	if dir == "" || c.Engine != option.Remote || !c.hasReplicas() || c.Role == choice.Functions { // the other engines open the folder at once
+	// Only the engine remote needs the check, because the other engines open the folder at once.
+	if dir == "" || c.Engine != option.Remote || !c.hasReplicas() || c.Role == choice.Functions {
 		return nil
 	}
 	for _, dir := range []string{dir, filepath.Join(dir, mirror.Folder)} {

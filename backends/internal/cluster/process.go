@@ -60,7 +60,8 @@ func (a *App) schedule(o MirrorOptions, starts bool) error {
 	return nil
 }
 
-// tidyPrograms calls [mirror.Mirror.TidyPrograms] until it succeeds. Other shards may start later than this server.
+// tidyPrograms calls [mirror.Mirror.TidyPrograms] until it succeeds. Other shards may start later
+// than this server.
 func (a *App) tidyPrograms(ctx context.Context) {
 	for attempt := 1; ctx.Err() == nil; attempt++ {
 		err := a.mirror.TidyPrograms(ctx)
@@ -74,7 +75,8 @@ func (a *App) tidyPrograms(ctx context.Context) {
 	}
 }
 
-// Drain lets the running outside calls finish. The gateway calls it before Close, so the engine can still store their results.
+// Drain lets the running outside calls finish. The gateway calls it before Close, so the engine can
+// still store their results.
 func (s *Server) Drain(ctx context.Context) { s.mirror.Drain(ctx) }
 
 // Processes implements [gateway.ProcessExecutor].

@@ -30,7 +30,7 @@ type Settings struct {
 	Replicas   int // of each topic that the program creates; 0 means that the number of brokers decides
 	Horizon    time.Duration
 	history    bool // of processes
-	turns      int  // of processes, at a time
+	turns      int  // maximum concurrent turns of processes
 	Timeout    time.Duration
 	Queue      int
 	Changes    bool
@@ -44,7 +44,7 @@ type Settings struct {
 	archivers map[int]*archiver.Archiver // by shard; set by [Server.Open]
 
 	shards int           // of the mirror; 0 until [App.OpenFeed], unless the option sets it
-	own    option.Shards // of which this server has replicas
+	own    option.Shards // the shards of which this server has replicas
 }
 
 // Flags defines the flags for all settings except Brokers, whose flag depends on the target.

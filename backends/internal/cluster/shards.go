@@ -27,8 +27,9 @@ func (s Settings) keeps(shard int) bool { return s.Feed && s.own.Has(shard) }
 // hasReplicas reports whether this server has a replica of any shard.
 func (s Settings) hasReplicas() bool { return s.Feed && !s.own.IsNone() }
 
-// settleShards sets the number of shards: to that of the deployment, or else to that of the option.
-// A server that is about to begin the feed records its number for all others.
+// settleShards determines the number of shards. It uses the deployment's number if there is one,
+// and otherwise the option. A server that is about to start the feed records its number in the
+// control log, for all other servers.
 func (a *App) settleShards(ctx context.Context) error {
 	o, state := &a.feed, a.control.Last()
 	isOpen := state.Epoch() == 0 && state.Shards == 0
@@ -83,7 +84,8 @@ func (s *Server) warnOfShards() {
 	}
 }
 
-// warnOfFolders warns of the folders of shards that this server no longer keeps. No erasure reaches them.
+// warnOfFolders warns of the folders of shards that this server no longer keeps. Erasures do not
+// reach the data in such folders.
 func (s Settings) warnOfFolders(o MirrorOptions) {
 	entries, _ := os.ReadDir(o.Data) // A missing folder has none.
 	for _, e := range entries {
@@ -97,8 +99,8 @@ func (s Settings) warnOfFolders(o MirrorOptions) {
 	}
 }
 
-// checkFolders calls [Settings.CheckProcesses] before Kafka is known. So the number of shards comes
-// from the folders that an earlier start has left.
+// checkFolders calls [Settings.CheckProcesses] before the server has connected to Kafka. So it
+// takes the number of shards from the folders that an earlier start has left.
 func (s *Server) checkFolders(o MirrorOptions) error {
 	settings := s.Config.Settings
 	settings.shards = 1
@@ -114,7 +116,8 @@ func (s *Server) checkFolders(o MirrorOptions) error {
 	return settings.CheckProcesses(o, s.Config.Role == choice.Gateway)
 }
 
-// openArchives prepares the archives of this server's shards. A function server has none, and may share its options with the gateways.
+// openArchives prepares the archives of this server's shards. A function server has no archives,
+// and ignores the option, so that it can run with the same options as the gateways.
 func (s *Server) openArchives(settings *Settings, metrics prometheus.Registerer) error {
 	if settings.archive.Location == "" || s.Config.Role == choice.Functions {
 		return nil
@@ -137,7 +140,7 @@ func (s *Server) openArchives(settings *Settings, metrics prometheus.Registerer)
 // snapshots returns a function that returns the log for the snapshots of a shard.
 func (o FeedOptions) snapshots() func(shard int) feed.Log {
 	var mu sync.Mutex
-	logs := map[int]feed.Log{} // Each has a connection.
+	logs := map[int]feed.Log{} // cached, because each log has its own connection
 	return func(shard int) feed.Log {
 		mu.Lock()
 		defer mu.Unlock()
@@ -148,7 +151,8 @@ func (o FeedOptions) snapshots() func(shard int) feed.Log {
 	}
 }
 
-// health is the end of `sfc cluster status`. It passes a line for each shard to say, if there are several.
+// health returns the last line of `sfc cluster status`. If the mirror has several shards, health
+// first calls say with a line for each shard.
 func (a *App) health(ctx context.Context, say func(line string)) (string, error) {
 	const answers = "the engine answers requests"
 	failed := a.CheckEngine(ctx)

@@ -14,7 +14,7 @@ import (
 
 var _ lane.Source = (*Server)(nil)
 
-// Consumer implements [lane.Source]. The consumer reads the Kafka of the engine.
+// Consumer implements [lane.Source]. The consumer reads from the brokers that the engine uses.
 func (s *Server) Consumer(gateway lane.Server) (lane.Consumer, error) {
 	held := gateway.Held
 	gateway.Held = func() string {
@@ -22,9 +22,9 @@ func (s *Server) Consumer(gateway lane.Server) (lane.Consumer, error) {
 			return "this server only serves functions: ask one with --role=gateway"
 		}
 		if s.control != nil {
-			// An idle gateway would not learn that another has resumed the processes. If the
-			// control topic cannot be read, the last state holds, and the executor refuses what it
-			// must.
+			// Refresh the state, or an idle gateway would not learn that another gateway has resumed the
+			// processes. If the control topic cannot be read, the last known state applies. That is safe,
+			// because the executor itself refuses the requests that must not run.
 			ctx, cancel := context.WithTimeout(context.Background(), feed.Lease)
 			defer cancel()
 			_, _ = s.control.Get(ctx)

@@ -25,7 +25,8 @@ func (a tracked) Waiters() *tracker.Waiters { return a.mirror.Waiters() }
 
 func (a tracked) Attempts() []process.Attempts { return a.mirror.Attempts() }
 
-func (a tracked) Hasten(ctx context.Context, id uint64) error { return a.mirror.Hasten(ctx, id) } // only after Each
+// Hasten must only be called after Each.
+func (a tracked) Hasten(ctx context.Context, id uint64) error { return a.mirror.Hasten(ctx, id) }
 
 func (a tracked) Each(ctx context.Context, ended bool, after uint64, f func(*process.Process, error) bool) error {
 	return a.mirror.Each(ctx, ended, after, f)
