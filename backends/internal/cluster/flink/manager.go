@@ -44,8 +44,8 @@ type Application struct {
 	Probe func(ctx context.Context, own bool) error
 	// Outdated, if not nil, says why Submit would now submit a better job than the one that runs, or returns "".
 	Outdated func() string
-	// Canceled, if not nil, is called when running jobs have been canceled. It returns once nothing
-	// that they have left behind can disturb a new job.
+	// Canceled, if not nil, is called after running jobs have been canceled. It must return only when
+	// nothing that those jobs have left behind can disturb a new job.
 	Canceled func(context.Context, Progress) error
 	// Grow starts workers until they have a number of slots. It is nil unless the cluster is private.
 	Grow    func(slots int) error
@@ -225,8 +225,9 @@ type change struct {
 	restore     bool // start with the state in from
 	from        string
 
-	// faulty is the id of the job that the supervisor has judged. Another live job is from another
-	// server, which may have upgraded the application since, so replace then does nothing.
+	// faulty is the id of the job that the supervisor has found faulty. If a different job is live,
+	// replace does nothing: another server has submitted that job, and may have upgraded the
+	// application.
 	faulty string
 }
 

@@ -1,9 +1,9 @@
 // This file notices a job that runs, but whose checkpoint never ends.
 //
-// A worker that was frozen briefly goes on with its old tasks when it thaws, and their producers
-// can fence those of the running tasks. A fenced producer sends nothing more, but Flink's
-// FlinkKafkaInternalProducer.flush may wait without a time limit for it to send a request. No task
-// fails, so only Flink's timeout for checkpoints would end the outage, after ten minutes. That
+// When a worker resumes after a brief freeze, it continues its old tasks, whose Kafka producers can
+// fence the producers of the running tasks. A fenced producer sends nothing more, but Flink's
+// FlinkKafkaInternalProducer.flush may wait indefinitely for the producer to send a request. No
+// task fails, so only Flink's checkpoint timeout would end the outage, after ten minutes. That
 // timeout cannot be shorter, because it also limits the savepoints of large states.
 
 package flink
@@ -16,8 +16,8 @@ import (
 const (
 	// stallTime is how long a checkpoint may take while no request is answered.
 	stallTime = time.Minute
-	// stallPause is the least time between two replacements of stalled jobs. So a checkpoint that
-	// is merely slow gets the whole of Flink's timeout at its second attempt.
+	// stallPause is the minimum time between two replacements of stalled jobs. Thus a checkpoint that
+	// is merely slow gets Flink's full timeout at its second attempt.
 	stallPause = time.Hour
 )
 
@@ -29,8 +29,9 @@ type stall struct {
 	replaced   time.Time // when a stalled job was last replaced
 }
 
-// lasts notes the checkpoint in progress, and reports whether it has taken too long. It never
-// objects to a savepoint or to the first checkpoint of a job, which write the whole state.
+// lasts records which checkpoint is in progress, and reports whether that checkpoint has taken too
+// long. It always returns false for a savepoint and for the first checkpoint of a job, because
+// these write the whole state.
 func (s *stall) lasts(job string, all checkpoints, now time.Time) bool {
 	var pending int64
 	for _, c := range all.History {
@@ -50,7 +51,7 @@ func (s *stall) lasts(job string, all checkpoints, now time.Time) bool {
 	return isLate && all.Counts.Completed > 0 && now.Sub(s.replaced) >= stallPause
 }
 
-// hasStalled reports whether a new job may end an outage of the job that runs.
+// hasStalled reports whether the running job is stuck in a checkpoint, and a new job could help.
 func (m *Manager) hasStalled(ctx context.Context) bool {
 	if !m.HoldsEntities() || !m.seen.running() {
 		return false
@@ -66,7 +67,8 @@ func (m *Manager) hasStalled(ctx context.Context) bool {
 	return true
 }
 
-// replaceStalled replaces the job that runs. An attempt that leaves the job running does not count.
+// replaceStalled replaces the running job. An attempt that leaves the job running counts neither as
+// a restart nor towards stallPause.
 func (m *Manager) replaceStalled(ctx context.Context, say Progress) error {
 	say("replacing the job, because its checkpoint does not end")
 	id := m.seen.ID
