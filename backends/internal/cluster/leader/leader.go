@@ -37,7 +37,7 @@ type Replica interface {
 type Options struct {
 	Outside process.Outside
 	Limits  runner.Limits
-	Turns   int              // of due processes that run at a time; 0 for the default of the option
+	Turns   int              // maximum concurrent turns of due processes; 0 means the default
 	History bool             // whether processes record their steps
 	Clock   *execution.Clock // nil unless the clock is virtual
 	Timeout time.Duration    // for which a turn is awaited under a virtual clock
@@ -45,7 +45,7 @@ type Options struct {
 	Ask func(context.Context, txn.Request) (txn.Answer, *sfc.Error)
 	// OtherVersion is called while turns fail because the engine has another version of the program.
 	OtherVersion func()
-	// Query answers a query like that of a client.
+	// Query answers a query of a process, in the same way as a query of a client.
 	Query func(context.Context, ...execution.Selection) (*execution.Snapshot, error)
 	Peers Peers
 }
@@ -55,7 +55,7 @@ type Leader struct {
 	o     Options
 	often rate.Sometimes // limits warnings
 
-	wakeName []byte // of the function of wakes, as JSON; nil if the program has none
+	wakeName []byte // name of the program's wake function, as JSON; nil if it has none
 
 	// mu orders updates and the beginning of a term. So a term learns of each write once: from the folder, or from Apply.
 	mu      sync.Mutex

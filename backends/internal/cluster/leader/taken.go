@@ -1,12 +1,14 @@
-// This file takes the wakes of other shards whose listeners are in this shard.
+// This file handles the wakes of other shards whose listeners are in this shard. A term "takes"
+// such a wake by giving it to its own scheduler.
 //
-// Invariant: if the folder shows a listener to the scheduler, the term has taken every wake that
-// the replica has applied since the listener began to listen. So signals and timers keep the order
-// that they have with one shard.
+// Invariant: when the scheduler sees a listener in the data folder, the term has taken every wake
+// that the replica has applied since that listener began to listen. So signals and timers happen in
+// the same order as with one shard.
 //
 // Suppose that a signal is sent while the shard has no leader, and that the listener's timer is due
-// a second later. If the next term had to wait for an offer, the timer would go first. So each
-// replica stores the wakes together with the transactions, and a term begins by taking those.
+// a second later. If the next term had to wait for the other shard to offer the wake (wake.go), the
+// timer would fire first. So each replica stores the wakes together with the transactions, and a
+// term begins by taking the stored wakes.
 
 package leader
 
@@ -24,17 +26,18 @@ import (
 	"github.com/stateful-entities/sfc/runner"
 )
 
-// takenWakes has the wakes of other shards that a term has taken. Such a wake has no id and no
-// address, and its key is the token. The zero value is empty.
+// takenWakes holds the wakes of other shards that a term has taken. Each is a Process without an id
+// or an address, whose Key is the wake's token. The zero value is empty.
 type takenWakes struct {
-	// arriving is locked while the folder has wakes that are not taken yet, and while the scheduler
-	// looks for due processes. It is locked after Leader.mu, and before term.mu and mu.
+	// arriving is held while the data folder has wakes that are not taken yet, and while the scheduler
+	// looks for due processes. Lock it after Leader.mu, and before term.mu and mu.
 	arriving sync.Mutex
 
 	mu sync.Mutex
-	// A wake is in one of two lists, which are in the order of compareWakes. It stays shown until it is
-	// forgotten, even if earlier wakes arrive, because the turn of its listener has a place in the window.
-	shown, hidden []*process.Process // whether the scheduler has seen them
+	// Each wake is in one of two lists, both sorted by compareWakes. A shown wake stays shown until
+	// forget removes it, even if earlier wakes arrive, because its listener's turn already occupies a
+	// place in the window.
+	shown, hidden []*process.Process // the wakes that the scheduler has seen, and the others
 }
 
 func isTaken(p *process.Process) bool { return p.ID == 0 }
@@ -62,8 +65,9 @@ func (w *takenWakes) forget(p *process.Process) {
 	}
 }
 
-// show shows the earliest hidden wakes until n are shown, and returns all shown wakes. The shard's
-// own processes may have their turns up to the returned time, so they overtake no hidden wake.
+// show moves the earliest hidden wakes to the shown ones until n are shown, and returns all shown
+// wakes. It also returns a time: only those of the shard's own processes that are due by then may
+// have their turns, so that none of them overtakes a hidden wake.
 func (w *takenWakes) show(n int, now time.Time) ([]*process.Process, time.Time) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -78,8 +82,8 @@ func (w *takenWakes) show(n int, now time.Time) ([]*process.Process, time.Time) 
 	return slices.Clone(w.shown), until
 }
 
-// Take returns the tokens of those offers for which a process in db listens. If there is a term on
-// db, it gives these processes a turn.
+// Take returns the tokens of those offers for which a process in db is listening. If a term is
+// running on db, Take also schedules a turn for each of these processes.
 func (l *Leader) Take(db *storage.Engine, offers []Offer) (tokens []string, err error) {
 	if offers, err = withListeners(db, offers); err != nil || len(offers) == 0 {
 		return nil, err
@@ -114,7 +118,8 @@ func withListeners(db *storage.Engine, offers []Offer) (heard []Offer, _ error) 
 func (t *term) take(offers []Offer) error {
 	program := t.o.Outside.Program
 	fn := wakeFunc(program)
-	if fn == nil { // A gateway with another version of the program must lead.
+	// This version has no wakes, so only a gateway with another version can handle them as leader.
+	if fn == nil {
 		return nil
 	}
 	for _, o := range offers {
@@ -129,9 +134,9 @@ func (t *term) take(offers []Offer) error {
 	return nil
 }
 
-// takeHeard takes those wakes that have a listener, given their times by their tokens. A time may
-// be in the future if the engine's clock is ahead. The signal has been sent, so its wake does not
-// wait.
+// takeHeard takes those of the wakes that have a listener in this shard. The map has the due time
+// of each wake, by token. A time may be in the future if the engine's clock is ahead, but the wake
+// does not wait for that time, because its signal has already been sent.
 func (t *term) takeHeard(wakes map[string]time.Time) error {
 	var offers []Offer
 	for token, due := range wakes {
@@ -141,7 +146,7 @@ func (t *term) takeHeard(wakes map[string]time.Time) error {
 	if err != nil {
 		return err
 	}
-	// In this order, each wake is added at the end of its list.
+	// Sort the offers, so that each insertion into the sorted list is at its end.
 	slices.SortFunc(offers, func(a, b Offer) int { return cmp.Or(a.Due.Compare(b.Due), strings.Compare(a.Token, b.Token)) })
 	return t.take(offers)
 }
@@ -170,7 +175,8 @@ func (t *term) apply(u storage.Update) error {
 	return t.takeHeard(u.Wakes)
 }
 
-// WakeIn is like [WakeOf], given the JSON of a process. It decodes few processes that are no wakes.
+// WakeIn is like [WakeOf], but takes the JSON of a process. It searches the text for the name of
+// the wake function first, so it rarely decodes a process that is not a wake.
 func (l *Leader) WakeIn(text []byte) (Offer, bool) {
 	mayBeWake := l.wakeName != nil && bytes.Contains(text, l.wakeName)
 	var p process.Process
@@ -180,7 +186,7 @@ func (l *Leader) WakeIn(text []byte) (Offer, bool) {
 	return WakeOf(l.o.Outside.Program, &p)
 }
 
-// wakeFunc returns the function of a program's wakes, or nil.
+// wakeFunc returns the function that the program's wakes run, or nil if there is none.
 func wakeFunc(program *runner.Program) *runner.Func {
 	i := slices.IndexFunc(program.Funcs, func(fn *runner.Func) bool { return fn.Outside == runner.Wake })
 	if i < 0 {

@@ -45,7 +45,8 @@ type term struct {
 	taken takenWakes
 }
 
-// asked describes the turns of a process that were asked for, and whose results the replica lacks.
+// asked describes the turns of one process that the engine was asked to run, and whose results have
+// not reached the replica yet.
 type asked struct {
 	turns   int
 	changed chan struct{} // closed and replaced when the replica has stored the process
@@ -105,8 +106,8 @@ func (t *term) announce(id uint64) {
 	}
 }
 
-// Due implements [process.Store]. It leaves out the processes whose turns are running. Together
-// with the running turns of due processes, the result fits the [window].
+// Due implements [process.Store]. It omits the processes whose turns are running, and limits the
+// result so that it fits into the [window] together with the running turns of due processes.
 func (t *term) Due(now time.Time, limit int) (list []*process.Process, next time.Time, err error) {
 	if t.o.Clock != nil { // Advance must see all that has happened
 		if err := t.catchUp(); err != nil {
@@ -184,7 +185,8 @@ func (t *term) Listener(token string) (*process.Process, error) {
 func (t *term) Run(list []*process.Process) error {
 	if t.o.Clock == nil {
 		for _, p := range list {
-			if isTaken(p) { // The scheduler only runs a wake when nobody listens any more.
+			// The scheduler runs a wake itself only when the wake has no listener any more.
+			if isTaken(p) {
 				t.taken.forget(p)
 			} else {
 				t.launch(p)

@@ -1,13 +1,15 @@
 // This file offers wakes to listeners in other shards.
 //
-// A wake is a process with a token, and at most one process listens for that token. The two are
-// usually in different shards. So the wake's leader offers the token to the other shards, at a
-// barrier. The listener's leader treats the token like a wake of its own (taken.go). It has usually
-// found the wake in the feed before, and then the offer only tells when the wake can end.
+// A wake is a process with a token, and at most one process listens for that token. The wake and
+// its listener are usually in different shards. So the leader of the wake's shard offers the token
+// to the other shards, at a barrier. The leader of the listener's shard treats the token like a
+// wake of its own (taken.go). That leader has usually found the wake in the feed already, and then
+// the offer only serves to find out when the wake can end.
 //
-// Invariant: a wake ends only when each shard has lacked its token at some barrier after the wake's
-// start. A listener never changes its shard, so the barriers may differ, and once a shard has had the
-// token, only that shard is asked. An offer is only kept in memory, and is repeated until then.
+// Invariant: a wake ends only when each shard has had no listener for its token at some barrier
+// after the wake's start. A listener never changes its shard, so the shards may use different
+// barriers, and once a shard has reported a listener, only that shard is asked again. An offer is
+// kept only in memory, and is repeated until the wake can end.
 
 package leader
 
@@ -32,12 +34,12 @@ type Offer struct {
 type Peers struct {
 	Shards []int
 	// Offer calls [Leader.Take] on the given shards, after a barrier. The result has an entry for each
-	// shard that has replied, with the tokens that the shard has.
+	// shard that has replied, with the tokens for which that shard has a listener.
 	Offer func(ctx context.Context, shards []int, offers []Offer) map[int][]string
 }
 
 const (
-	maxOffers = 1024 // in one question
+	maxOffers = 1024 // offers in one question
 	maxRounds = 16   // questions in flight
 
 	// slowRound is the time after which a question no longer counts towards maxRounds. A shard that
@@ -57,19 +59,20 @@ type wakes struct {
 
 type sentWake struct {
 	Offer
-	shards []int // that may have the token; the wake can end if there are none
+	shards []int // those that may have the listener; the wake can end when none is left
 	pause  time.Duration
 }
 
-// isAway reports whether a process is a wake that other shards may still need. Such wakes take no
-// place among the turns, so a shard that is down does not stop the others. The caller must hold t.mu.
+// isAway reports whether a process is a wake that other shards may still need. Such wakes do not
+// count towards the limit on turns, so that a shard that is down does not stop the other shards.
+// The caller must hold t.mu.
 func (t *term) isAway(id uint64) bool {
 	w := t.wakes.sent[id]
 	return w != nil && len(w.shards) > 0
 }
 
-// sendWakes removes the wakes without a listener in this shard from a list of due processes, and
-// begins to offer them.
+// sendWakes begins to offer those wakes in due that have no listener in this shard, and returns the
+// remaining processes.
 func (t *term) sendWakes(due []*process.Process) (list []*process.Process, err error) {
 	if len(t.o.Peers.Shards) == 0 {
 		return due, nil
@@ -88,7 +91,8 @@ func (t *term) sendWakes(due []*process.Process) (list []*process.Process, err e
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(list) < len(due) { // There is room for more.
+	// The removed wakes have left room for more due processes.
+	if len(list) < len(due) {
 		t.scheduler.Wake()
 	}
 	return list, nil
@@ -101,13 +105,15 @@ func WakeOf(program *runner.Program, p *process.Process) (Offer, bool) {
 		return Offer{}, false
 	}
 	frame, err := program.DecodeFrame(fn, p.Arguments)
-	if err != nil { // Its turn fails, and says why.
+	// Treat it as an ordinary process. Its turn will fail, and report the error.
+	if err != nil {
 		return Offer{}, false
 	}
 	return Offer{*frame.Args()[0].(*string), p.Due}, true
 }
 
-// send begins to offer a wake. It returns false if the offers are over, so that the wake can end.
+// send begins to offer the wake p to the other shards. It returns false if p has been offered
+// already and no shard needs it any more, so that p can end.
 func (t *term) send(p *process.Process, offer Offer) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -164,7 +170,7 @@ func (t *term) awaitReady() []*sentWake {
 	}
 }
 
-// offer offers some wakes once. Until it returns, nothing else changes them.
+// offer offers a batch of wakes once. Nothing else changes these wakes until offer returns.
 func (t *term) offer(batch []*sentWake) {
 	if len(batch) == 0 {
 		return

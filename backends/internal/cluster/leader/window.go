@@ -4,17 +4,18 @@ package leader
 
 import "time"
 
-// leastWindow is the number of turns that may always be in flight, unless Options.Turns is less. If
-// a quarter of Options.Turns is more, that quarter may be.
+// leastWindow is the minimum size of the window, in turns. The minimum is a quarter of
+// Options.Turns if that is more, and the window never exceeds Options.Turns.
 const leastWindow = 256
 
-// A window counts the turns that have ended lately.
+// A window limits the number of turns in flight, based on how many turns have ended recently.
 //
 // More turns in flight only help if they do not wait for each other. Suppose that a thousand
 // processes call one entity: their turns end slowly, and each further turn only lengthens the queue
-// in which requests to that entity wait. So the window only grows by as many turns as end in a second.
+// in which requests to that entity wait. So the window exceeds its minimum only by the number of
+// turns that end in a second.
 type window struct {
-	second            time.Time // the present one
+	second            time.Time // start of the current second
 	present, previous int       // turns that have ended in that second, and in the one before
 }
 
