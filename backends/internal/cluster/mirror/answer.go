@@ -27,7 +27,8 @@ const (
 	maxHeavy   = 4    // those with large results
 )
 
-// maxSkew is how far a gateway's clock may be ahead before it takes new questions for expired ones.
+// maxSkew is how far a gateway's clock may be ahead before the gateway mistakes new questions for
+// expired ones.
 const maxSkew = 30 * time.Second
 
 // isExpired reports whether another gateway no longer waits for the first reply to a question.
@@ -36,12 +37,13 @@ func isExpired(x feed.Question) bool { return time.Since(x.Deadline) > maxSkew }
 // answers has the answers that a shard is working on.
 type answers struct {
 	running sync.WaitGroup
-	foreign atomic.Int64  // number of those for other gateways
-	heavy   chan struct{} // has a token for each heavy one of these
+	foreign atomic.Int64  // number of running answers to other gateways
+	heavy   chan struct{} // semaphore for the heavy answers to other gateways
 	warning rate.Sometimes
 }
 
-// A site is where an operation is carried out. A command only has the shard.
+// A site is the shard and the snapshot on which an operation runs. For a command (see
+// handler.isCommand), only the shard is set.
 type site struct {
 	*shard
 	db       *storage.Engine
@@ -64,9 +66,10 @@ func (s *shard) ownCall(x feed.Question, q *question) *call {
 	return &call{Question: x, handler: q.handler, site: site{shard: s}, own: q}
 }
 
-// accept returns the call for a question in the feed, or nil if the shard has nothing to do with it.
+// accept returns the call for a question in the feed, or nil if the shard need not answer it.
 func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
-	// The first reply ends a question, and then the asker forgets it.
+	// The first reply ends a question, and the asker then forgets it. A question that every replica
+	// must see is therefore handled like that of another gateway, even on the asker itself.
 	outlivesAsker := handlers[x.Operation] != nil && handlers[x.Operation].isForAll
 	if x.Asker == s.m.name && !outlivesAsker {
 		if q := s.m.asker.find(x.Number); q != nil && !q.isCommand && q.isFor(s) {
@@ -74,8 +77,8 @@ func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
 		}
 		return nil
 	}
-	// A replica may read a part of the feed twice, and a command must not run again. Askers repeat
-	// the questions that they still need.
+	// Skip old questions: a replica may read a part of the feed twice, and a command must not run
+	// again. Askers repeat the questions whose answers they still need.
 	isOld := offset < r.backlog || isExpired(x)
 	if isOld || s.m.deploying || !(audience{x.Shards, x.Replicas}).isFor(s) {
 		return nil
@@ -90,17 +93,18 @@ func (s *shard) accept(r *replica, x feed.Question, offset int64) *call {
 	return c
 }
 
-// barrierKey is the address of the part that stands for a barrier in the order. No request has such an id.
+// barrierKey is the address of the dummy part that represents a barrier in the serial order. No
+// request has such an id.
 const barrierKey = " barrier"
 
-// A barrier has what a replica must do when the order reaches a record of the feed.
+// A barrier describes what a replica must do when the serial order reaches a barrier record.
 type barrier struct {
 	calls []*call
 	isCut bool
 	read  time.Time
 }
 
-// takeBarrier processes a record without a value.
+// takeBarrier processes a barrier, which is a record of the feed without a value.
 func (u *update) takeBarrier(record kafka.Record) {
 	r, b := u.r, barrier{isCut: feed.IsCut(record), read: time.Now()}
 	for _, x := range feed.QuestionsIn(record) {
@@ -118,15 +122,18 @@ func (u *update) takeBarrier(record kafka.Record) {
 	}
 	r.isAsked = r.isAsked || len(b.calls) > 0
 	r.barriers[record.Offset] = b
-	if r.fault() != nil { // The order may never reach it.
+	// With a gap, the serial order may never reach the barrier, so pass the barrier at once.
+	if r.fault() != nil {
 		u.pass(record.Offset)
 		return
 	}
 	u.tellStalled(b.calls, record.Offset)
-	r.order.Add(&txn.Part{Key: barrierKey, Value: record.Key}, record.Offset) // The questions count towards maxPending.
+	// The part carries the text of the questions, so that they count towards maxPending.
+	r.order.Add(&txn.Part{Key: barrierKey, Value: record.Key}, record.Offset)
 }
 
-// tellStalled tells other gateways why their calls must wait, if an earlier barrier has waited for long.
+// tellStalled tells other gateways why their calls must wait, if the serial order has been stuck
+// before an earlier barrier for a long time.
 func (u *update) tellStalled(calls []*call, offset int64) {
 	r := u.r
 	if r.watched == 0 || r.barriers[r.watched].read.IsZero() {
@@ -144,8 +151,9 @@ func (u *update) tellStalled(calls []*call, offset int64) {
 	}
 }
 
-// pass must be called when the order has reached the barrier at an offset. It stores the transactions
-// so far, and answers the barrier's questions in the background, from snapshots.
+// pass must be called when the serial order has reached the barrier at the given offset. It stores
+// the transactions up to there, and answers the barrier's questions in the background, from
+// snapshots.
 func (u *update) pass(offset int64) {
 	r := u.r
 	b := r.barriers[offset]
@@ -176,7 +184,8 @@ func (u *update) pass(offset int64) {
 	}
 }
 
-// isAbandoned reports whether nobody waits for a call that has not begun. Its asker may have asked again.
+// isAbandoned reports whether the asker has stopped waiting for a call that has not begun yet. The
+// asker may have repeated the question meanwhile.
 func (c *call) isAbandoned() bool {
 	if c.own != nil {
 		return c.own.ctx.Err() != nil
@@ -197,10 +206,12 @@ func (s *shard) start(c *call) {
 	})
 }
 
-// errSilent says that a replica does not reply, as when it is being replaced. An asker that still waits asks again.
+// errSilent makes a replica send no reply, for example while the replica is being replaced. An
+// asker that is still waiting repeats its question.
 var errSilent = errors.New("the replica does not reply")
 
-// A declined is the error of an operation that another replica may be able to carry out.
+// A declined wraps the error of an operation that this replica cannot carry out, but another
+// replica may.
 type declined struct{ error }
 
 // answer carries out a call, and replies.
@@ -231,9 +242,10 @@ func (s *shard) answer(c *call) {
 	}
 }
 
-// settle returns nil once the snapshot of a call is known to be right. Until then, it may have an
-// address whose change was lost with an aborted Kafka transaction. Only a report behind the barrier
-// can clear such a suspect, so the replica reads on.
+// settle waits until the snapshot of a call is known to be correct, and then returns nil. Until
+// then, the snapshot may have an address whose change was lost in an aborted Kafka transaction (see
+// cursor.Suspects). Only a report that comes after the barrier can clear such an address, so the
+// replica keeps reading the feed meanwhile.
 func (s *shard) settle(ctx context.Context, c *call) error {
 	if c.r == nil {
 		return c.refusal
@@ -263,7 +275,8 @@ func (s *shard) faultOf(c *call) error {
 
 // evaluate returns the result of a call.
 func (s *shard) evaluate(ctx context.Context, c *call) (value any, err error) {
-	if c.isAbandoned() { // It has waited for room.
+	// The asker may have given up while the call was waiting in awaitRoom.
+	if c.isAbandoned() {
 		return nil, errSilent
 	}
 	var args any
@@ -278,14 +291,16 @@ func (s *shard) evaluate(ctx context.Context, c *call) (value any, err error) {
 	value, err = c.answer(c.pin.In(ctx), c.site, args)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if fault := s.faultOf(c); fault != nil { // The gap may have begun before the barrier.
+	// A gap that was detected meanwhile may have begun before the barrier.
+	if fault := s.faultOf(c); fault != nil {
 		return nil, declined{fault}
 	}
 	return value, err
 }
 
-// awaitRoom waits until the memory allows another result of a call, and returns a function that frees
-// the room. The calls of this gateway have the budgets of their requests instead.
+// awaitRoom limits memory use: it waits until fewer than maxHeavy heavy calls of other gateways are
+// running, and returns a function that frees the call's slot. This gateway's own calls do not wait,
+// because the memory budgets of their requests limit them.
 func (s *shard) awaitRoom(ctx context.Context, c *call) (free func()) {
 	if c.own != nil || !c.isHeavy {
 		return func() {}
@@ -301,7 +316,8 @@ func (s *shard) awaitRoom(ctx context.Context, c *call) (free func()) {
 // tellWorking tells the asker now and then that the result will follow, until stop is called.
 func (s *shard) tellWorking(c *call, head feed.Reply) (stop func()) {
 	head.Kind = feed.Working
-	if c.own != nil { // It costs nothing.
+	// A reply within this gateway costs nothing, so send the first one at once.
+	if c.own != nil {
 		s.reply(c, reply{Reply: head})
 	}
 	var isStopped atomic.Bool
@@ -337,7 +353,7 @@ func (s *shard) reply(c *call, r reply) {
 	}
 }
 
-// coded returns an error as clients get it.
+// coded converts err to an error with a code, as clients receive it.
 func coded(err error) *sfc.Error {
 	if fail, ok := errors.AsType[*sfc.Error](err); ok {
 		return fail

@@ -1,4 +1,5 @@
-// This file decides when a replica is archived, and gives the archives of all shards common states.
+// This file decides when a replica is archived. It also makes all shards commit at common points in
+// the feed, the cuts, so that their archives can be restored to one consistent state.
 
 package mirror
 
@@ -11,7 +12,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/archive"
 )
 
-// identify gives a deployment whose feed has begun late a first epoch, which only serves as its name in archives.
+// identify sets State.First for a deployment whose feed was started later than the deployment. That
+// epoch is never used for a feed; it only identifies the deployment in archives.
 func (s *shard) identify(ctx context.Context, state *feed.State) error {
 	if s.archiver == nil || state.First != 0 || state.Later <= 0 {
 		return nil
@@ -19,7 +21,8 @@ func (s *shard) identify(ctx context.Context, state *feed.State) error {
 	return s.o.Control.Begin(ctx)
 }
 
-// archive starts the archiver if the replica has no gap, and has caught up once. The caller must hold s.mu.
+// archive starts the archiver if the replica has no gap, and has caught up once. The caller must
+// hold s.mu.
 func (s *shard) archive(r *replica) error {
 	state := s.o.Control.Last()
 	if r.fault() != nil || r.from < r.backlog || state.Loading() || state.First == 0 {
@@ -29,7 +32,8 @@ func (s *shard) archive(r *replica) error {
 	return s.archiver.Start(archive.ShardSource(strconv.FormatInt(state.First, 10), s.number, s.o.Shards))
 }
 
-// progress returns what the archive records of how far a replica has come.
+// progress returns the value with which the archive records how far a replica has come: its offset
+// in the feed or, if there are several shards, its cut.
 func (s *shard) progress(r *replica) int64 {
 	if s.o.Shards == 1 {
 		return r.Next
@@ -40,8 +44,8 @@ func (s *shard) progress(r *replica) int64 {
 // cutEvery is the least time between two cuts.
 const cutEvery = time.Second
 
-// requestCut appends a cut if transactions have followed the last one. The replicas wait for different
-// times, so usually one is first, and the others see its cut.
+// requestCut appends a cut to the feed if transactions have followed the last cut. Each replica
+// waits for a slightly different time, so usually only one appends the cut, and the others see it.
 func (s *shard) requestCut(context.Context) error {
 	if s.archiver == nil || s.o.Shards == 1 {
 		return nil
@@ -60,7 +64,8 @@ func (s *shard) requestCut(context.Context) error {
 	return feed.AppendCut(s.o.Feed)
 }
 
-// cutAtStop lets the archives of all shards have the transactions that the replica has drained.
+// cutAtStop appends and applies a last cut when the replica stops, so that the archives of all
+// shards can restore the transactions that the replica has drained.
 func (s *shard) cutAtStop() {
 	s.mu.Lock()
 	r := s.copy
@@ -80,8 +85,9 @@ func (s *shard) cutAtStop() {
 	}
 }
 
-// cut notes that the replica has reached the cut at an offset. The transactions before it must be
-// stored: the folder also commits by itself, and every commit from here on counts as being at the cut.
+// cut notes that the replica has reached the cut at the given offset. The transactions before the
+// cut must already be stored, because the data folder also makes commits of its own, and every
+// commit from now on counts as being at the cut.
 func (u *update) cut(offset int64) {
 	r := u.r
 	r.Cut, r.cutSeen = archive.CutAt(offset), time.Now()

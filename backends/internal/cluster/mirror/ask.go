@@ -19,23 +19,27 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// A handler is an operation without the types of its arguments and its result.
+// A handler is an [operation] without its type parameters.
 type handler struct {
-	name     string // in the feed; other arguments or another result need another name
+	// name identifies the operation in the feed. If the type of the arguments or of the result
+	// changes, the name must change too.
+	name     string
 	versions versions
 	// isCommand says that a shard carries the operation out as soon as it learns of it, without a
 	// snapshot, and even if it has a gap.
 	isCommand bool
 	isHeavy   bool // the result may take much memory
-	// isForAll says that all replicas of a shard must learn of the question, although one reply suffices.
+	// isForAll says that all replicas of a shard must learn of the question, although one reply
+	// suffices.
 	isForAll bool
-	// patience, unless it is 0, is how long a silent shard is awaited, even if it has no leader.
+	// patience, if not 0, replaces Options.Timeout as the time to wait for a silent shard. The asker
+	// then waits that long even if the shard has no leader.
 	patience time.Duration
-	// rank, unless it is nil, returns how good a result is. Unless that is [perfect], the other
-	// replicas are awaited.
+	// rank, if not nil, returns how good a result is. Unless the rank is [perfect], the asker waits
+	// for better results from the shard's other replicas.
 	rank func(result any) uint64
-	// decides, unless it is nil, reports whether one shard's result makes those of the others
-	// unnecessary. An error then does so too.
+	// decides, if not nil, reports whether one shard's result makes the results of the other shards
+	// unnecessary. If decides is set, an error from one shard also ends the question.
 	decides func(result any) bool
 
 	answer                  func(context.Context, site, any) (any, error)
@@ -53,20 +57,22 @@ type versions int
 
 const (
 	anyVersions versions = iota
-	oneVersion           // all from the same, and preferably from that of the asker
-	ownVersion           // all from that of the asker
+	oneVersion           // all from one version, preferably the asker's
+	ownVersion           // all from the asker's version
 )
 
 // handlers has all operations, by their names.
 var handlers = map[string]*handler{}
 
-// An operation is something that shards can be asked. Its arguments and its result must survive JSON.
+// An operation is something that a gateway can ask shards to do. Its arguments A and its result R
+// must survive a round trip through JSON.
 type operation[A, R any] struct{ *handler }
 
 // none is the type of the arguments or the result of an operation that has none.
 type none struct{}
 
-// define returns an operation. A shard calls answer with a context in which its data folder reads the snapshot.
+// define registers an operation, and returns it. A shard calls answer with a context that makes
+// reads of the data folder use the snapshot at the barrier.
 func define[A, R any](h handler, answer func(context.Context, site, A) (R, error)) operation[A, R] {
 	h.answer = func(ctx context.Context, at site, args any) (any, error) { return answer(ctx, at, args.(A)) }
 	h.decodeArgs, h.decodeValue = decode[A], decode[R]
@@ -80,7 +86,7 @@ func decode[T any](text []byte) (any, error) {
 	return value, err
 }
 
-// An audience says who is asked.
+// An audience selects the shards and replicas that a question is for.
 type audience struct {
 	shards   []int          // nil for all
 	replicas map[int]string // by shard: the only gateway that is asked; nil for all
@@ -93,8 +99,8 @@ type result[R any] struct {
 	value   R
 }
 
-// ask returns the results of the shards, in their order and from one barrier. With an error, it
-// returns the results that have arrived.
+// ask asks the shards in to, and returns their results, sorted by shard. All results are from the
+// same barrier. If ask returns an error, it also returns the results that have arrived.
 func (op operation[A, R]) ask(ctx context.Context, m *Mirror, to audience, args A) ([]result[R], error) {
 	replies, err := m.ask(ctx, op.handler, to, args)
 	var results []result[R]
@@ -113,7 +119,8 @@ func (op operation[A, R]) ask(ctx context.Context, m *Mirror, to audience, args 
 	return results, failed
 }
 
-// read returns the results of all shards, unless the deployment answers no reads at present.
+// read asks all shards, and returns their results. It returns an error if the deployment does not
+// answer reads at present.
 func (op operation[A, R]) read(ctx context.Context, m *Mirror, args A) ([]R, error) {
 	if err := m.admit(ctx); err != nil {
 		return nil, err
@@ -129,7 +136,7 @@ func (op operation[A, R]) read(ctx context.Context, m *Mirror, args A) ([]R, err
 	return values, nil
 }
 
-// repliers returns the gateways that have given some results.
+// repliers returns an audience of exactly those replicas that have sent the results.
 func repliers[R any](results []result[R]) audience {
 	to := audience{replicas: map[int]string{}}
 	for _, r := range results {
@@ -144,10 +151,11 @@ type question struct {
 	audience
 	ctx  context.Context // for this gateway's shards; it ends when the call returns
 	args any
-	// text has the arguments as JSON. It is nil if only this gateway's shards are asked: then the
-	// arguments stay out of the feed, and the log of replies need not exist.
+	// text has the arguments as JSON. It is nil if the question is private, which means that only this
+	// gateway's shards are asked. Then the arguments stay out of the feed, and the log of replies need
+	// not exist.
 	text    []byte
-	barrier atomic.Int64 // offset after the newest one
+	barrier atomic.Int64 // offset after the question's newest barrier
 
 	mu      sync.Mutex
 	inbox   []reply
@@ -156,7 +164,7 @@ type question struct {
 	arrived chan struct{}      // has a token after inbox has grown
 }
 
-// A reply is a decoded [feed.Reply]. One without a kind says that the question has failed with err.
+// A reply is a decoded [feed.Reply]. If Kind is empty, the question has failed with err.
 type reply struct {
 	feed.Reply
 	value any
@@ -186,7 +194,7 @@ func (to audience) isFor(s *shard) bool {
 	return slices.Contains(to.shards, s.number) && (to.replicas == nil || to.replicas[s.number] == s.m.name)
 }
 
-// maxQuestions is the size of the arguments in one barrier, in bytes.
+// maxQuestions is the maximum total size of the arguments in one barrier, in bytes.
 const maxQuestions = kafka.MaxRecord - 1<<20
 
 var errStopping = execution.Errorf("Unavailable", "the server is stopping")
@@ -221,8 +229,9 @@ func (m *Mirror) ask(ctx context.Context, h *handler, to audience, args any) (_ 
 	return t.wait(ctx)
 }
 
-// isPrivate reports whether this gateway can answer for an audience by itself. If one of its several
-// shards has a problem, another replica may not have.
+// isPrivate reports whether this gateway can answer for an audience by itself. If the mirror has
+// several shards and this gateway's replica of one of them has a problem, isPrivate returns false,
+// because another gateway's replica may be healthy.
 func (m *Mirror) isPrivate(to audience) bool {
 	hasNoChoice := m.isAlone() || m.o.Shards == 1 || to.replicas != nil
 	return !slices.ContainsFunc(to.shards, func(number int) bool {
@@ -246,10 +255,10 @@ func (m *Mirror) awaitOwn(ctx context.Context, q *question) error {
 	return nil
 }
 
-// A lentBudget is the budget of a request, for goroutines that may outlive the request.
+// A lentBudget lends the memory budget of a request to goroutines that may outlive the request.
 type lentBudget struct {
 	mu     sync.Mutex
-	budget execution.Budget // nil once it is returned
+	budget execution.Budget // nil after the loan has ended
 }
 
 func (b *lentBudget) Take(bytes int) error {
@@ -261,7 +270,8 @@ func (b *lentBudget) Take(bytes int) error {
 	return b.budget.Take(bytes)
 }
 
-// untilReturn returns a context that ends with end, and takes no memory of the request afterwards.
+// untilReturn returns a context that is canceled when end is called. From then on, users of the
+// context can no longer take memory from the request's budget.
 func untilReturn(ctx context.Context) (_ context.Context, end func()) {
 	lent := &lentBudget{}
 	if budget, ok := ctx.Value(execution.BudgetKey{}).(execution.Budget); ok {
@@ -280,7 +290,7 @@ func untilReturn(ctx context.Context) (_ context.Context, end func()) {
 // An asker has the questions of a gateway that wait for replies.
 type asker struct {
 	mu          sync.Mutex
-	last        uint64               // number of the newest
+	last        uint64               // number of the newest question
 	open        map[uint64]*question // by number
 	unsent      []feed.Question
 	isSending   bool
@@ -337,11 +347,12 @@ func (m *Mirror) send(q *question) uint64 {
 	return a.last
 }
 
-// nextBarrier removes the questions for the next barrier from the unsent ones. If it returns none, the caller must stop sending.
+// nextBarrier removes the questions for the next barrier from a.unsent, and returns them. If it
+// returns none, the caller must stop sending.
 func (a *asker) nextBarrier() (list []feed.Question) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	const overhead = 4 << 10 // of a question, with the names of many replicas
+	const overhead = 4 << 10 // bytes per question, enough for the names of many replicas
 	for size := 0; len(a.unsent) > 0; a.unsent = a.unsent[1:] {
 		next := a.unsent[0]
 		if a.open[next.Number] == nil {
@@ -384,7 +395,7 @@ func (m *Mirror) sendAll() {
 
 func isPublic(x feed.Question) bool { return x.Operation != "" }
 
-// listen begins to read the replies of other gateways, unless this gateway does.
+// listen begins to read the replies of other gateways, unless this gateway is already reading them.
 func (m *Mirror) listen() (err error) {
 	a := &m.asker
 	a.mu.Lock()
@@ -398,7 +409,8 @@ func (m *Mirror) listen() (err error) {
 			return err
 		}
 	}
-	from, err := a.replies.Append([]byte(m.name), []byte{}) // Like a barrier, this finds the end.
+	// Append an empty record to learn the offset of the end of the log, as a barrier does.
+	from, err := a.replies.Append([]byte(m.name), []byte{})
 	if err != nil {
 		return err
 	}
@@ -420,7 +432,8 @@ func (m *Mirror) stopAsking() {
 	m.asker.listening.Wait()
 }
 
-// readReplies reads until the gateway stops, or until the next record has expired.
+// readReplies reads the log of replies until the gateway stops, or until Kafka has deleted the next
+// record to read.
 func (m *Mirror) readReplies(log feed.Log, from int64) {
 	for m.life.Err() == nil {
 		batch, err := log.Fetch(from, 2*fetchWait)
@@ -452,7 +465,8 @@ func (m *Mirror) receive(record feed.Reply) {
 	if q == nil || q.isDuplicate(record) {
 		return
 	}
-	if err := execution.Take(q.ctx, 2*len(record.Chunk)); err != nil { // for the text, and for its value
+	// The chunk counts twice: once as text, and once as the decoded value.
+	if err := execution.Take(q.ctx, 2*len(record.Chunk)); err != nil {
 		q.deliver(reply{err: err})
 		return
 	}
@@ -467,7 +481,7 @@ func (m *Mirror) receive(record feed.Reply) {
 	q.deliver(r)
 }
 
-// A resultKey is the same for the results that the replicas of a shard compute alike.
+// A resultKey identifies a shard's result. Replicas that compute the same result have the same key.
 type resultKey struct {
 	setKey
 	shard int
@@ -486,7 +500,8 @@ func (q *question) isDuplicate(r feed.Reply) bool {
 	return false
 }
 
-// join takes the chunk out of a reply, and returns all chunks of its result so far.
+// join moves the chunk out of r, and returns the concatenated chunks that have arrived for r's
+// result so far.
 func (q *question) join(r *feed.Reply) []byte {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -32,7 +32,8 @@ func (x *attempts) update(id uint64, p *process.Process, told ...process.Attempt
 	}
 }
 
-// addTo adds to a copy of a process what was told of its calls.
+// addTo adds the failed attempts that were reported for the outside calls of p to p, which must be
+// a copy of the stored process.
 func (x *attempts) addTo(p *process.Process) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

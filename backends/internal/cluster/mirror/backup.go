@@ -1,5 +1,6 @@
-// This file makes backups. One replica of each shard copies its snapshot at one barrier. The replicas
-// of other gateways publish their copies as snapshots, which the asker streams without storing them.
+// This file makes backups. One replica of each shard copies its snapshot, all at the same barrier.
+// Replicas on other gateways write their copies to the snapshot log, from which the asking gateway
+// streams them without storing them.
 
 package mirror
 
@@ -36,19 +37,21 @@ func (m *Mirror) Backup(dir string) error {
 
 // copyTo is where a shard writes its copy.
 type copyTo struct {
-	dir string // for the asker's own shards; JSON leaves it out
+	dir string // set only for the asker's own shards, because JSON omits the field
 }
 
 func (c copyTo) of(shard int) string { return filepath.Join(c.dir, strconv.Itoa(shard)) }
 
-// keepCopies is how long the copy for a backup at least stays in the log, unless the feed grows by
-// several times the size of the shard. A copy only becomes the shard's snapshot if the last snapshot
-// is that old. Each new snapshot deletes the older copies, which slow clients may still read, and the
-// feed that a stopped replica needs.
+// keepCopies is the minimum time for which the copy for a backup stays in the snapshot log, unless
+// the feed meanwhile grows by several times the size of the shard. A copy becomes the shard's new
+// snapshot only if the last snapshot is at least keepCopies old. The reason is that each new
+// snapshot deletes older copies, which slow clients may still be reading, and a part of the feed,
+// which a stopped replica may still need.
 const keepCopies = time.Hour
 
 var (
-	// The shards of one backup have one version, whose restore can read all of them.
+	// All shards of a backup must come from one version of the program, so that this version can
+	// restore all of them.
 	offerCopyOp = define(handler{name: "offer a copy", versions: oneVersion}, nothing)
 
 	copyOp = define(handler{name: "copy"}, func(ctx context.Context, at site, to copyTo) (feed.Location, error) {
@@ -65,7 +68,8 @@ var (
 	})
 )
 
-// StreamBackup calls send with a backup of all shards. dir is a new folder for this gateway's shards.
+// StreamBackup calls send with a backup of all shards. dir is a new folder for the copies of this
+// gateway's shards.
 func (m *Mirror) StreamBackup(ctx context.Context, dir, target string, send func(*backup.Joined)) error {
 	if err := m.admit(ctx); err != nil {
 		return err
@@ -88,7 +92,7 @@ func (m *Mirror) StreamBackup(ctx context.Context, dir, target string, send func
 			continue
 		}
 		r, w := io.Pipe()
-		defer func() { _ = r.Close() }() // It ends the writer, and never fails.
+		defer func() { _ = r.Close() }() // Closing stops the writer, and never fails.
 		writing.Go(func() { w.CloseWithError(m.writeCopy(w, to.of(c.shard))) })
 		readers = append(readers, r)
 	}

@@ -4,9 +4,10 @@
 // entity has dropped since. The feed shows such legs. A collection therefore waits until these processes are stored, and treats all that is
 // written meanwhile as reachable.
 //
-// Each shard collects its own signals, and asks the others which of them they refer to. Their snapshots
-// need not fit its own, because it also sees their writes. Their signals all count as reachable, so
-// signals of different shards that only refer to each other are never collected.
+// Each shard collects its own signals, and asks the other shards which of these signals they refer
+// to. Their snapshots need not be from the same moment as its own, because the shard also sees
+// their writes in the feed. The signals of other shards all count as reachable, so signals in
+// different shards that refer only to each other are never collected.
 
 package mirror
 
@@ -27,7 +28,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// maxSearched is the size of a collector's batches if other shards search for them. Twice as many ids fit into a question.
+// maxSearched limits the number of signals in a collector's batch if other shards must search for
+// them. A question has room for twice as many ids.
 const maxSearched = 1 << 16
 
 func (s *shard) newCollector() *collect.Collector {
@@ -52,12 +54,13 @@ var searchOp = define(handler{name: "search for signals"}, func(ctx context.Cont
 // A writeBarrier passes the writes of a replica to a running collection.
 type writeBarrier struct {
 	marks *collect.Marks // nil unless one is running
-	// reading must be locked, in addition to shard.mu, to change cursor.Reading. The holder of a snapshot cannot lock shard.mu, whose holder
-	// may be closing the folder.
+	// reading must be locked, in addition to shard.mu, to change cursor.Reading. It lets the holder of
+	// a snapshot read that field without locking shard.mu, whose holder may be closing the folder.
 	reading sync.Mutex
 }
 
-// observe must be called with each transaction that the replica applies. The caller must hold shard.mu.
+// observe must be called with each transaction that the replica applies. The caller must hold
+// shard.mu.
 func (r *replica) observe(t *txn.Transaction) {
 	r.writes.reading.Lock()
 	defer r.writes.reading.Unlock()
@@ -137,7 +140,8 @@ func (x *signalStore) View(ctx context.Context, marks *collect.Marks, f func(col
 	})
 }
 
-// searchOthers marks the signals that other shards refer to, and waits until the replica has passed their snapshots.
+// searchOthers marks the signals that other shards refer to. It then waits until this replica has
+// read the feed past the barrier at which those shards took their snapshots.
 func (s *shard) searchOthers(ctx context.Context, marks *collect.Marks) error {
 	if s.o.Shards == 1 {
 		return nil
@@ -164,7 +168,9 @@ func (x *signalStore) Delete(ctx context.Context, records []collect.Record) (int
 	for i := 0; i < len(records) && err == nil; i++ {
 		r := txn.Request{Kind: txn.Collect, Method: ty.Name, Key: records[i].Key, Arguments: fmt.Appendf(nil, "[%d,%d]", x.epoch, records[i].Checksum)}
 		err = w.start(0, func(ctx context.Context) error {
-			r.Deadline = time.Now().Add(x.s.o.Timeout) // a job that is restored from a savepoint replays requests, with other outcomes
+			// The request needs a deadline, because a job that is restored from a savepoint replays
+			// requests, possibly with other outcomes.
+			r.Deadline = time.Now().Add(x.s.o.Timeout)
 			n, err := x.s.m.askEngine(ctx, r)
 			deleted.Add(n)
 			return err

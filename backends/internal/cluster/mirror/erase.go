@@ -1,4 +1,5 @@
-// This file erases what remains of a deleted entity. The shards find it, the engine erases it, and the feed tells all replicas.
+// This file erases what remains of a deleted entity. The shards find the remains, the engine erases
+// them, and the feed tells all replicas.
 
 package mirror
 
@@ -57,7 +58,8 @@ func (m *Mirror) Erase(ctx context.Context, ty *runner.EntityType, key string) (
 		if err := w.wait(nil); err != nil {
 			return err
 		}
-		// Even without records, the replicas must learn that their files and archives may have old states.
+		// Even if there were no records to erase, the replicas must learn that their files and archives
+		// may contain old states of the entity.
 		if _, err := m.askEngine(ctx, txn.Request{Kind: txn.Erase, Key: archive.DigestOf(ty.Name + "/" + key).RequestID()}); err != nil {
 			return err
 		}

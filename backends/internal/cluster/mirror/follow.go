@@ -44,11 +44,12 @@ type cursor struct {
 
 	// The next fields are zero if the mirror has one shard.
 
-	Shard string      `json:"shard v1,omitempty"` // its name, from backup.ShardName
+	Shard string      `json:"shard v1,omitempty"` // the shard's name, from backup.ShardName
 	Cut   archive.Cut `json:"cut v1,omitempty"`
 }
 
-// A skipped says how much of the feed a folder has never read. It lacks the request ids in that part.
+// A skipped value says how much of the feed a folder has never read. The folder lacks the request
+// ids from that part of the feed.
 type skipped int
 
 const (
@@ -98,14 +99,17 @@ type replica struct {
 	writes     writeBarrier
 	checksums  map[string]int64 // of recently written states, by name; they save reads of db
 
-	barriers    map[int64]barrier // that are in the order, by their offsets
+	barriers    map[int64]barrier // the barriers waiting in order, by offset
 	watched     int64             // offset of the barrier whose age shows that the order is stalled
 	isAsked     bool              // the last batch had a question for the shard
 	cutSeen     time.Time         // when the replica last read or appended a cut
 	lastProcess uint64            // see newID
-	reported    map[string]bool   // some of the addresses that have reported in a rebuild; nil unless it needs them
-	// wakes has the wakes of other shards in a rebuild. They are stored at its end, because their
-	// listeners may report later. Beyond maxRemembered, such a listener must wait for an offer.
+	// reported has the addresses that have reported their states during a rebuild, up to
+	// maxRemembered. It is nil unless a rebuild needs it.
+	reported map[string]bool
+	// wakes collects the wakes of other shards during a rebuild. They are stored when the rebuild
+	// ends, because their listeners may be reported later than the wakes. Once wakes has maxRemembered
+	// entries, such a listener must wait until the other shard offers the wake.
 	wakes       map[string]time.Time
 	rebuiltFrom int64 // the end of the feed when the replica last began a rebuild
 }
@@ -208,7 +212,8 @@ func (s *shard) step(ctx context.Context) error {
 	return err
 }
 
-// checkCount returns an error if this gateway has started with another number of shards than the deployment has.
+// checkCount returns an error if the number of shards with which this gateway has started differs
+// from the deployment's number.
 func (s *shard) checkCount(state *feed.State) error {
 	if n := state.ShardCount(); n != s.o.Shards && state.Epoch() != 0 {
 		return fmt.Errorf("the mirror has %d shards, and this server has started with %d: start it again", n, s.o.Shards)
@@ -247,7 +252,8 @@ const elsewhere = "another gateway is rebuilding it, or was interrupted"
 
 // setGap notes a gap, unless there is one.
 func (s *shard) setGap(r *replica, why string) {
-	isRestored := why == elsewhere && s.o.Control.Last().Loading() // The snapshot is about to follow.
+	// During a restore, the gap is expected, and the snapshot that ends it will follow soon.
+	isRestored := why == elsewhere && s.o.Control.Last().Loading()
 	if r.Gap == "" && !isRestored {
 		s.log.Error("the mirror has a gap, so it answers no queries and schedules no processes: run `sfc cluster mirror`", "reason", why)
 	}
@@ -271,9 +277,9 @@ type effects struct {
 	writes    map[string]int   // index in Writes, by name
 	revisions map[string]int64 // of the processes in Processes, by address
 
-	// The next fields are of other shards.
-	changed []*txn.Part        // of entities with subscribers
-	awaited []*process.Process // for which callers may wait
+	// The next fields describe writes to other shards.
+	changed []*txn.Part        // parts of entities that have subscribers
+	awaited []*process.Process // processes for which callers may be waiting
 }
 
 func newEffects() effects {
@@ -305,7 +311,9 @@ func (s *shard) apply(r *replica, b kafka.Batch) error {
 		}
 		r.from = record.Offset + 1
 		u.take(record)
-		if len(r.barriers) > 0 { // A commit at a barrier stores all pending offsets, so they should be few.
+		// Apply transactions early, because the commit at a barrier stores all pending offsets, which
+		// should be few.
+		if len(r.barriers) > 0 {
 			r.order.Drain(u.transaction)
 		}
 	}
@@ -328,7 +336,8 @@ func (s *shard) apply(r *replica, b kafka.Batch) error {
 	return u.err
 }
 
-// commit stores the effects so far. If the shard has none, the records are read again after a restart.
+// commit stores the effects so far. If none of them belongs to this shard, commit does not store
+// the cursor either, so a restart reads the same records again.
 func (u *update) commit() {
 	if len(u.Writes)+len(u.Records)+len(u.Processes)+len(u.Erased)+len(u.Wakes) > 0 {
 		u.err = u.store()
@@ -376,9 +385,9 @@ func (u *update) take(record kafka.Record) {
 	}
 }
 
-// suspectAborted suspects the address of an aborted record, if the shard has that address. The id of
-// the record's request becomes a suspect here too, even if another shard has it: this shard learns
-// whether the engine has kept the step.
+// suspectAborted adds the address of an aborted record to the suspects, if the address belongs to
+// this shard. The id of the record's request also becomes a suspect here, even if the id belongs to
+// another shard, because only this shard learns whether the engine has kept the step.
 func (u *update) suspectAborted(record kafka.Record) {
 	name := string(record.Key)
 	if ty, key, _ := strings.Cut(name, "/"); !u.has(ty, key) {
@@ -449,7 +458,8 @@ func (u *update) transaction(t *txn.Transaction) {
 			record.ID, record.Time = p.ID, p.Time
 		}
 	}
-	slices.SortFunc(processes, func(a, b int) int { return strings.Compare(t.Parts[a].Key, t.Parts[b].Key) }) // in the order in which they were started
+	// Sorting by address gives the order in which the processes were started.
+	slices.SortFunc(processes, func(a, b int) int { return strings.Compare(t.Parts[a].Key, t.Parts[b].Key) })
 	for _, i := range processes {
 		p := t.Parts[i]
 		id := u.newID(p, t.Offsets[i][0])
@@ -464,7 +474,8 @@ func (u *update) transaction(t *txn.Transaction) {
 		u.r.reported[first.Name()] = true
 	}
 	switch {
-	case first.Access == txn.Erased: // Each shard may have old values in its files.
+	// An erasure applies to every shard, because each may have old values in its files.
+	case first.Access == txn.Erased:
 		u.Erased = append(u.Erased, first.Key)
 		return
 	case !u.has("", record.ID):

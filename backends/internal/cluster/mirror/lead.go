@@ -1,4 +1,5 @@
-// This file decides when this gateway schedules processes, and offers its replica to package leader.
+// This file decides when this gateway schedules processes, and offers its replica to package
+// leader.
 
 package mirror
 
@@ -15,7 +16,8 @@ import (
 
 // leaderOptions returns the options for scheduling.
 func (s *shard) leaderOptions() leader.Options {
-	// All gateways list the outside calls that have no outcome. If the record is lost, the next attempt tells it again.
+	// The feed tells all gateways about failing outside calls, so that each gateway can list them. If
+	// a record is lost, the next attempt of the call writes another one.
 	failing := func(a process.Attempts) { _ = feed.AppendAttempts(s.o.Feed, a) }
 	return leader.Options{
 		Outside: process.Outside{Program: s.o.Program, Packages: s.o.Outside, Log: s.log, Metrics: s.metrics, Failing: failing, Folder: s.folder()},
@@ -25,19 +27,22 @@ func (s *shard) leaderOptions() leader.Options {
 	}
 }
 
-// A follower can tell whether a process listens, but only the leader gives that process a turn.
+// offerOp offers wakes to a shard. Any replica can tell whether a process listens, but only the
+// leader gives that process a turn, so the question goes to all replicas.
 var offerOp = define(handler{name: "wake", isForAll: true}, func(_ context.Context, at site, offers []leader.Offer) ([]string, error) {
 	return at.leader.Take(at.db, offers)
 })
 
-// offer implements [leader.Peers]. It does not wait for shards that have no leader to take the offers.
+// offer implements the Offer function of [leader.Peers]. It skips shards that have no leader to
+// take the offers.
 func (m *Mirror) offer(ctx context.Context, shards []int, offers []leader.Offer) map[int][]string {
 	state := m.o.Control.Last()
 	shards = slices.DeleteFunc(shards, func(shard int) bool { return !m.isAlone() && state.Of(shard).IsVacant() })
 	if len(shards) == 0 {
 		return nil
 	}
-	results, _ := offerOp.ask(ctx, m, audience{shards: shards}, offers) // The other shards get the offers again.
+	// The error is ignored, because shards that have not replied get the offers again.
+	results, _ := offerOp.ask(ctx, m, audience{shards: shards}, offers)
 	tokens := map[int][]string{}
 	for _, r := range results {
 		tokens[r.shard] = r.value
@@ -60,7 +65,8 @@ func (m *Mirror) Held() bool {
 	return m.held.Load() || state.Held || state.Final
 }
 
-// Hold holds the processes until [Mirror.Resume]. If there can be other gateways, that includes them, and lasts over restarts.
+// Hold holds the processes until [Mirror.Resume]. If the deployment can have other gateways, the
+// hold applies to them too, and lasts across restarts.
 func (m *Mirror) Hold(ctx context.Context) error {
 	if m.isAlone() {
 		m.held.Store(true)
@@ -72,7 +78,8 @@ func (m *Mirror) Hold(ctx context.Context) error {
 // leads reports whether this gateway is the leader. The lease of state must hold.
 func (s *shard) leads(state *feed.State) bool { return s.m.isAlone() || s.election.Leads(state) }
 
-// schedules reports whether this gateway may let processes go on. Under a virtual clock they only do so in Advance, held or not.
+// schedules reports whether this gateway may run processes. Under a virtual clock, processes run
+// only during Advance, whether or not they are held.
 func (s *shard) schedules(state *feed.State) bool {
 	return s.leads(state) && state.Refusal(true) == nil && (s.o.Clock != nil || !state.Held && !s.m.held.Load())
 }
@@ -122,10 +129,12 @@ func (s *shard) schedule(ctx context.Context) {
 	}
 }
 
-// Drain lets the running outside calls finish, while the heartbeats continue. It then leaves the processes to other gateways, which need
-// not wait for the slow clients of this one.
+// Drain lets the running outside calls finish, while the leader's heartbeats continue. It then
+// gives up the leadership, so that other gateways can take over the processes without waiting for
+// this gateway's slow clients.
 func (m *Mirror) Drain(ctx context.Context) {
-	if m == nil || m.o.Clock != nil { // no call is real, and the last requests need the scheduler
+	// Under a virtual clock, no outside call is real, and the last requests still need the scheduler.
+	if m == nil || m.o.Clock != nil {
 		return
 	}
 	m.forEach(func(s *shard) {
@@ -136,7 +145,8 @@ func (m *Mirror) Drain(ctx context.Context) {
 	})
 }
 
-// elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose mirror has a problem does neither, so another takes over.
+// elect claims a vacant leadership, or sends the leader's heartbeat. A gateway whose replica has a
+// problem does neither, so that another gateway takes over.
 func (s *shard) elect(ctx context.Context) error {
 	// With several shards, the heartbeats also tell the other gateways that the shard is alive.
 	needsLeader := s.o.Shards > 1 || s.collector != nil || s.hasProcesses(ctx)
@@ -146,7 +156,8 @@ func (s *shard) elect(ctx context.Context) error {
 	return s.election.Campaign(ctx)
 }
 
-// serve runs a term. It returns when ctx ends, when this gateway may not schedule any more, or when the replica cannot be used.
+// serve runs a term. It returns when ctx ends, when this gateway may not schedule any more, or when
+// the replica cannot be used.
 func (s *shard) serve(ctx context.Context) {
 	limited, cancel := context.WithTimeout(ctx, 5*time.Second)
 	r, err := s.caughtUp(limited)
@@ -171,8 +182,8 @@ func (s *shard) serve(ctx context.Context) {
 type scheduled struct {
 	s *shard
 	r *replica
-	// epoch ends the term even if a rebuild passes between two checks. A term learns nothing of a
-	// rebuild.
+	// epoch is the replica's epoch at the start of the term. Nothing else tells a term about a
+	// rebuild, so Check compares the epoch to notice a rebuild that ran entirely between two checks.
 	epoch int64
 }
 

@@ -21,7 +21,8 @@ func Labeled(r prometheus.Registerer, shard, n int) prometheus.Registerer {
 	return prometheus.WrapRegistererWith(prometheus.Labels{"shard": strconv.Itoa(shard)}, r)
 }
 
-// Register registers the metrics of this gateway's replicas and, if there are several shards, the health of each. r may be nil.
+// Register registers the metrics of this gateway's replicas and, if there are several shards, a
+// health metric for each shard. r may be nil.
 func (m *Mirror) Register(r prometheus.Registerer) {
 	if r == nil {
 		return

@@ -1,9 +1,9 @@
 // This file starts and stops a gateway's part of the mirror.
 
 // Package mirror keeps a copy of a deployment's entities, recorded answers and processes in its
-// gateways. The copy is divided into shards by the keys of its addresses, and a gateway has replicas
-// of some shards, or of none. A replica is a data folder of the storage engine, which therefore
-// answers queries and makes backups as it does on the target native.
+// gateways. The copy is divided into shards by the hash of each address's key, and a gateway has
+// replicas of some shards, or of none. A replica is a data folder of the storage engine, which
+// therefore answers queries and makes backups as it does on the target native.
 //
 //	shard.go      runs one replica, and waits for it
 //	follow.go     reads the feed, and applies whole transactions in their serial order
@@ -22,14 +22,16 @@
 //	archive.go    decides when a replica is archived
 //	collect.go    deletes the records of unreachable signals
 //
-// Every replica reads the whole feed, and orders all transactions, but stores only its own share. A
-// question is a barrier in the feed, which enters that order like a transaction. Each replica takes a
-// snapshot exactly there, and answers from the snapshot.
+// Every replica reads the whole feed and puts all transactions into their serial order, but stores
+// only the data of its own shard. To ask the shards a question, a gateway appends a barrier to the
+// feed, which enters the serial order like a transaction. Each replica takes a snapshot exactly at
+// the barrier, and answers from that snapshot.
 //
 // Invariant: at a barrier, the union of the shards is the state after a prefix of the serial order,
-// with every request that was answered before the barrier was sent. The order only depends on the
-// feed, so all shards have the same prefix. Suppose that one shard answered a little after the
-// barrier instead: a sum could then have the deposit of a transfer, but not its withdrawal.
+// and that prefix includes every request that was answered before the barrier was sent. The order
+// depends only on the feed, so all shards have the same prefix. If one shard answered from a
+// slightly later state instead, a sum could include the deposit of a transfer, but not its
+// withdrawal.
 package mirror
 
 import (
@@ -56,7 +58,7 @@ import (
 
 // Options configure a [Mirror].
 type Options struct {
-	AcceptLoss string // as in [storage.Options]; it counts for [Mirror.CheckFolder] and for restores
+	AcceptLoss string // as in [storage.Options]; applies to [Mirror.CheckFolder] and to restores
 
 	Shards int                  // of the deployment; 0 means one
 	Keeps  func(shard int) bool // reports whether this gateway has a replica of a shard; nil for all
@@ -65,27 +67,29 @@ type Options struct {
 	Program *runner.Program
 	IR      []byte
 	Limits  runner.Limits
-	Horizon time.Duration // for which answers stay recorded
-	Timeout time.Duration // for which a silent shard is awaited; default 30 seconds
+	Horizon time.Duration // how long answers stay recorded
+	Timeout time.Duration // how long to wait for a silent shard; default 30 seconds
 
-	Processes bool // whether the program starts any
-	History   bool // whether they record their steps
-	Turns     int  // that a leader has in flight
+	Processes bool // whether the program starts processes
+	History   bool // whether processes record their steps
+	Turns     int  // maximum number of turns that a leader has in flight
 	Outside   []execution.Outside
 	Clock     *execution.Clock // nil unless the clock is virtual
 
 	Control *feed.Control
 	Feed    feed.Log
-	// Snapshots returns the log of a shard. It is nil if no other gateway can read the feed. Then the
-	// feed is deleted as soon as it is applied.
+	// Snapshots returns the log for the snapshots of a shard. It is nil if no other gateway can read
+	// the feed. Then the feed is deleted as soon as it is applied.
 	Snapshots func(shard int) feed.Log
-	// Replies takes the replies to all other gateways. OpenReplies returns the part of that log which
-	// has the records with a key, and creates the log if it is missing.
+	// Replies is the log to which this gateway appends its replies to all other gateways. OpenReplies
+	// returns the partition of that log that has the records with the given key, and creates the log
+	// if it is missing.
 	Replies     feed.Log
 	OpenReplies func(key string) (feed.Log, error)
 	// SnapshotAfter is the least length of the feed between two snapshots, in bytes; default 64 MiB.
 	SnapshotAfter int64
-	// Lossy says that Kafka may abort a transaction whose effects the engine keeps. Flink does not notice that.
+	// Lossy says that Kafka may abort a transaction whose effects the engine keeps. Flink does not
+	// notice that.
 	Lossy bool
 	// Ask sends a request to the engine, and returns its answer.
 	Ask func(context.Context, txn.Request) (txn.Answer, *sfc.Error)
@@ -99,9 +103,9 @@ type Options struct {
 // use. A nil Mirror is that of a server without a gateway, and refuses all reads.
 type Mirror struct {
 	o      Options
-	name   string                        // of this gateway, until it stops
+	name   string                        // identifies this gateway until it stops
 	types  map[string]*runner.EntityType // by name
-	shards []*shard                      // of which this gateway has replicas, in order
+	shards []*shard                      // the shards that this gateway stores, by ascending number
 
 	life context.Context // ends when the gateway no longer asks or answers
 	end  context.CancelFunc
@@ -129,7 +133,8 @@ func New(o Options) *Mirror {
 	return m
 }
 
-// Run follows the feed until ctx ends, applies what the feed has by then, and closes the data folders. It logs problems, and tries again.
+// Run follows the feed until ctx ends, applies what the feed has by then, and closes the data
+// folders. It logs problems, and tries again.
 func (m *Mirror) Run(ctx context.Context) error {
 	errs := make([]error, len(m.shards))
 	var running sync.WaitGroup
@@ -163,7 +168,8 @@ func (m *Mirror) own(number int) *shard {
 	return m.shards[i]
 }
 
-// first returns the first of this gateway's shards, or nil. It tells subscribers and callers about the changes in all shards.
+// first returns the first of this gateway's shards, or nil. That shard notifies subscribers and
+// waiting callers of the changes in all shards.
 func (m *Mirror) first() *shard {
 	if m == nil || len(m.shards) == 0 {
 		return nil
@@ -198,7 +204,8 @@ func (m *Mirror) now() time.Time {
 	return time.Now()
 }
 
-// storageOptions returns the options for data folders. Their history is as long as that of the engine.
+// storageOptions returns the options for data folders. The folders keep recorded requests for as
+// long as the engine does.
 func (m *Mirror) storageOptions() storage.Options {
 	return storage.Options{
 		Limits: m.o.Limits, Horizon: m.o.Horizon, HistoryCount: math.MaxUint64, Hold: true, Passive: true, VirtualClock: m.o.Clock, Cache: 1, Queue: 1, Blocks: 32 << 20, Log: m.o.Log,
@@ -226,7 +233,8 @@ func (m *Mirror) admit(ctx context.Context) error {
 	defer cancel()
 	state, err := m.o.Control.Get(ctx)
 	hasProblem := func(s *shard) bool { return s.status().Problem != nil }
-	if err == nil && (state.Epoch() == 0 || slices.ContainsFunc(m.shards, hasProblem)) { // another gateway may just have solved it
+	// Read the latest state, because another gateway may just have solved the problem.
+	if err == nil && (state.Epoch() == 0 || slices.ContainsFunc(m.shards, hasProblem)) {
 		state, err = m.o.Control.Read(ctx)
 	}
 	switch {

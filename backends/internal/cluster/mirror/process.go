@@ -1,4 +1,5 @@
-// This file lets operators and tests list and change processes, through any gateway. Its methods are those of execution.ProcessExecutor.
+// This file lets operators and tests list and change processes, through any gateway. Its methods
+// are those of execution.ProcessExecutor.
 
 package mirror
 
@@ -45,12 +46,12 @@ func (m *Mirror) Drop(ctx context.Context, id uint64) error {
 	return err
 }
 
-// Move takes a process from old code into new code, unless dry is set.
+// Move switches a process from old code to new code. If dry is set, Move changes nothing.
 func (m *Mirror) Move(ctx context.Context, id uint64, dry bool) (api.Move, error) {
 	return m.change(ctx, change{ID: id, Kind: move, Dry: dry})
 }
 
-// A change is what an operator wants for a process.
+// A change is an operator's request to retry, restart, drop or move a process.
 type change struct {
 	ID   uint64 `json:"id"`
 	Kind string `json:"kind"`
@@ -65,7 +66,7 @@ const (
 	move    = "move"
 )
 
-// A replacement is what a change makes of a process.
+// A replacement is the effect of a change: the process before and after the change.
 type replacement struct {
 	Before *process.Process `json:"before"` // nil if the shard does not have the process
 	After  *process.Process `json:"after"`  // nil if it is removed
@@ -73,7 +74,8 @@ type replacement struct {
 	Move   api.Move         `json:"move"`
 }
 
-// The shard only computes the replacement. The asker sends it to the engine.
+// changeOp makes a shard compute a replacement. The shard changes nothing; the asker sends the
+// replacement to the engine.
 var changeOp = define(handler{
 	name: "change a process", versions: ownVersion, decides: func(x any) bool { return x.(replacement).Before != nil },
 }, func(_ context.Context, at site, c change) (x replacement, err error) {
@@ -93,8 +95,9 @@ var changeOp = define(handler{
 
 // changed returns what becomes of a process that is retried, restarted or dropped.
 func (at site) changed(p process.Process, kind string) (*process.Process, error) {
-	if p.Failure != nil { // the rules for a failed process only apply while it is one
-		_ = at.db.Adopt(&p) // if it does not fit, it may after a restart
+	// Adopt the process now, because the rules for failed processes apply only while Failure is set.
+	if p.Failure != nil {
+		_ = at.db.Adopt(&p) // A process that does not fit the program may fit after a restart.
 	}
 	after := &p
 	if kind != retry {
@@ -121,7 +124,8 @@ func (m *Mirror) change(ctx context.Context, c change) (api.Move, error) {
 		if err != nil {
 			return api.Move{}, err
 		}
-		x := shards[0] // If a shard has the process, there is no other result.
+		// If a shard has the process, its result is the only one; see handler.decides.
+		x := shards[0]
 		if x.Before == nil {
 			return api.Move{}, process.Unknown(c.ID)
 		}
@@ -129,7 +133,8 @@ func (m *Mirror) change(ctx context.Context, c change) (api.Move, error) {
 			return x.Move, nil
 		}
 		kind := txn.Replace
-		if x.After != nil && x.After.Abandoned != nil { // the process is replaced in the transaction that cleans up
+		// An abandoned process needs a turn: it is replaced in the transaction that cleans up after it.
+		if x.After != nil && x.After.Abandoned != nil {
 			kind = txn.Turn
 		}
 		_, fail := m.o.Ask(ctx, leader.Request(kind, x.Before, x.After))
@@ -157,7 +162,8 @@ var censusOp = define(handler{name: "census", versions: oneVersion, isHeavy: tru
 	return census{c}, err
 })
 
-// Census returns the versions of the program that matter for its processes, and where these are.
+// Census returns the versions of the program that its processes depend on, and the places in the
+// code at which the processes are.
 func (m *Mirror) Census(ctx context.Context) (*upgrade.Census, error) {
 	shards, err := censusOp.read(ctx, m, none{})
 	var all []*upgrade.Census
@@ -167,7 +173,7 @@ func (m *Mirror) Census(ctx context.Context) (*upgrade.Census, error) {
 	return upgrade.Sum(all), err
 }
 
-// Resume lets the processes go on that are held. It returns an error if the program does not fit them.
+// Resume lets the held processes continue. It returns an error if the program cannot continue them.
 func (m *Mirror) Resume(ctx context.Context) error {
 	if m == nil {
 		return ErrNoGateway
@@ -196,7 +202,8 @@ func (m *Mirror) Resume(ctx context.Context) error {
 	return m.o.Control.SetHeld(ctx, false)
 }
 
-// lastYear is the year in which the times of package txn, which are nanoseconds since 1970, overflow.
+// lastYear is the year in which the times of package txn, which are nanoseconds since 1970,
+// overflow.
 const lastYear = 2262
 
 // Advance moves the virtual clock by d. Such a clock needs a mirror with one shard.

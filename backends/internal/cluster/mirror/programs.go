@@ -1,4 +1,5 @@
-// This file gives the data folder the versions of the program that have written its processes, and checks a version before it is deployed.
+// This file gives the data folder the versions of the program that have written its processes, and
+// checks a version before it is deployed.
 
 package mirror
 
@@ -21,7 +22,9 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// readPrograms reads the control log if a batch may have a process of another version. That version was recorded before it ran, but the lease may be older.
+// readPrograms reads the control log if a batch may contain a process of another version of the
+// program. That version was recorded in the control log before it ran, but this gateway's leased
+// copy of the state may be older.
 func (s *shard) readPrograms(ctx context.Context, b kafka.Batch) (err error) {
 	if slices.ContainsFunc(b.Records, func(r kafka.Record) bool {
 		key, ok := strings.CutPrefix(string(r.Key), "/")
@@ -32,8 +35,9 @@ func (s *shard) readPrograms(ctx context.Context, b kafka.Batch) (err error) {
 	return err
 }
 
-// learn stores the programs of the control log in a replica. It leaves out newer versions that have replaced this one: an outdated gateway must leave
-// their processes alone, and not make them fail. The caller must hold s.mu.
+// learn stores the programs of the control log in a replica. It omits the IR of newer versions that
+// have replaced this gateway's version: an outdated gateway must leave their processes alone, and
+// not make them fail. The caller must hold s.mu.
 func (s *shard) learn(r *replica) (err error) {
 	programs := s.o.Control.Last().Programs()
 	if slices.Equal(programs, r.programs) {
@@ -57,7 +61,8 @@ func (s *shard) learn(r *replica) (err error) {
 	return r.db.SetWriters(list)
 }
 
-// recentPrograms is the number of the latest deployments whose programs stay even without processes, because a server may still run them.
+// recentPrograms is the number of most recently deployed programs that are kept even if no process
+// needs them, because a server may still be running them.
 const recentPrograms = 8
 
 var usedOp = define(handler{name: "used programs"}, func(ctx context.Context, at site, _ none) (map[string]bool, error) {
@@ -65,8 +70,9 @@ var usedOp = define(handler{name: "used programs"}, func(ctx context.Context, at
 	return used, err
 })
 
-// TidyPrograms removes the programs that no process of any shard needs, from the control log and the data folders. It adds those that only
-// this gateway's shards know, from a backup or an earlier release.
+// TidyPrograms removes the programs that no process of any shard needs from the control log and
+// from the data folders. It adds to the control log the needed programs that only this gateway's
+// shards know, because they came from a backup or from an earlier release.
 func (m *Mirror) TidyPrograms(ctx context.Context) error {
 	if len(m.shards) == 0 {
 		return nil
@@ -93,7 +99,8 @@ func (m *Mirror) TidyPrograms(ctx context.Context) error {
 	return err
 }
 
-// tidyWriters does the part of TidyPrograms for one data folder. kept has the programs in the control log.
+// tidyWriters does the part of TidyPrograms for one data folder. kept has the programs in the
+// control log.
 func (s *shard) tidyWriters(ctx context.Context, used, kept map[string]bool) error {
 	r, err := s.reach(ctx, 0, s.isCurrent)
 	if err != nil {
@@ -116,11 +123,13 @@ func (s *shard) tidyWriters(ctx context.Context, used, kept map[string]bool) err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.programs = nil // one of them may just have been deployed again
+	// Make learn run again, because an unused program may just have been deployed again.
+	r.programs = nil
 	return errors.Join(err, r.db.SetWriters(unused))
 }
 
-// Only the version itself can tell whether it could continue a process.
+// checkOp needs replicas that run the asker's version of the program, because only that version can
+// tell whether it could continue a process.
 var checkOp = define(handler{name: "check processes", versions: ownVersion}, func(ctx context.Context, at site, _ none) (storage.UnfitError, error) {
 	err := at.db.CheckProcesses(ctx)
 	if unfit, ok := errors.AsType[storage.UnfitError](err); ok {
@@ -129,7 +138,8 @@ var checkOp = define(handler{name: "check processes", versions: ownVersion}, fun
 	return nil, err
 })
 
-// checkProcesses returns a [storage.UnfitError] if some shards have processes that the program could not continue.
+// checkProcesses returns a [storage.UnfitError] if the given shards have processes that the program
+// could not continue. If shards is nil, it asks all shards.
 func (m *Mirror) checkProcesses(ctx context.Context, shards []int) error {
 	results, err := checkOp.ask(ctx, m, audience{shards: shards}, none{})
 	all := storage.UnfitError{}
@@ -144,7 +154,8 @@ func (m *Mirror) checkProcesses(ctx context.Context, shards []int) error {
 	return err
 }
 
-// CheckProcesses is like [Mirror.CheckFolder] for replicas that have caught up. It also returns the errors of reads.
+// CheckProcesses is like [Mirror.CheckFolder] for replicas that have caught up. It also returns the
+// errors of reads.
 func (m *Mirror) CheckProcesses(ctx context.Context) error {
 	var shards []int
 	for _, s := range m.shards {
@@ -159,9 +170,11 @@ func (m *Mirror) CheckProcesses(ctx context.Context) error {
 	return m.checkProcesses(ctx, shards)
 }
 
-// CheckFolder returns a [storage.UnfitError] if a data folder, as it was left, has processes that the program cannot let go on, and
-// a [rollback.LossError] if it has values that the program would lose. The folder is then unchanged, so the previous program can go on.
-// CheckFolder must be called before [Mirror.Run], which deals with all other errors.
+// CheckFolder returns a [storage.UnfitError] if a data folder, as the last server has left it, has
+// processes that the program cannot continue. It returns a [rollback.LossError] if a folder has
+// values that the program would lose. In both cases the folder is unchanged, so the previous
+// program can still use it. CheckFolder must be called before [Mirror.Run], which deals with all
+// other errors.
 func (m *Mirror) CheckFolder() error {
 	for _, s := range m.shards {
 		if err := s.checkFolder(); err != nil {
@@ -190,12 +203,14 @@ func (s *shard) checkFolder() error {
 	return db.Close()
 }
 
-// ErrNoVerdict is in the error of [Mirror.CheckUpgrade] if the replica of another gateway has not answered.
+// ErrNoVerdict is wrapped in the error of [Mirror.CheckUpgrade] if a replica on another gateway has
+// not answered.
 var ErrNoVerdict = errors.New("no other gateway has checked the waiting processes for this version")
 
-// CheckUpgrade catches up with the feed, and returns a [storage.UnfitError] if the program could not continue the processes. It needs no engine: if
-// the feed stalls for the time patience, it checks what has arrived. For the shards of other gateways, it asks a replica that already runs
-// the program, unless patience is 0. The mirror must not be used in any other way.
+// CheckUpgrade catches up with the feed, and returns a [storage.UnfitError] if the program could
+// not continue the processes. It needs no engine: if the feed stalls for the duration patience,
+// CheckUpgrade checks what has arrived. For the shards of other gateways, it asks a replica that
+// already runs the program, unless patience is 0. The mirror must not be used in any other way.
 func (m *Mirror) CheckUpgrade(ctx context.Context, patience time.Duration) error {
 	m.deploying = true
 	defer m.stopAsking()

@@ -1,4 +1,4 @@
-// This file asks the shards queries, and whether they can answer.
+// This file sends queries to the shards, and checks whether the shards can answer.
 
 package mirror
 
@@ -15,7 +15,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// A selection is an [execution.Selection] whose JSON loses nothing.
+// A selection is an [execution.Selection] that survives a round trip through JSON.
 type selection struct {
 	execution.Selection
 	Args   string `json:"args,omitempty"`
@@ -28,15 +28,17 @@ type selecting struct {
 	Stores     int         `json:"stores,omitempty"` // as in [query.Work]
 }
 
-// found is a shard's result of a query. It has Whole if there are no other shards, and otherwise the rest.
+// found is a shard's result of a query. If the mirror has one shard, only Whole is set. Otherwise
+// only Position and Parts are set.
 type found struct {
 	Whole    *execution.Snapshot `json:"whole,omitempty"`
 	Position uint64              `json:"position,omitempty"`
 	Parts    []query.Partial     `json:"parts,omitempty"`
 }
 
-// Each version shows states in its own form, and after its own migrations. So a query must not mix
-// versions, and that of a process needs the version that runs the process.
+// Each version of the program presents states in its own form, and after its own migrations. So all
+// shards must answer a query with the same version (queryOp), and a query of a process needs the
+// version that runs the process (selectOp).
 var (
 	queryOp  = define(handler{name: "query", versions: oneVersion, isHeavy: true}, search)
 	selectOp = define(handler{name: "select", versions: ownVersion, isHeavy: true}, search)
@@ -56,7 +58,8 @@ func search(ctx context.Context, at site, given selecting) (f found, err error) 
 	return f, err
 }
 
-// Query answers a query from all shards. Its position is the sum of theirs.
+// Query answers a query from all shards. The position of the result is the sum of the shards'
+// positions.
 func (m *Mirror) Query(ctx context.Context, selections ...execution.Selection) (*execution.Snapshot, error) {
 	if m == nil {
 		return nil, ErrNoGateway
@@ -69,7 +72,8 @@ func (m *Mirror) selectFor(ctx context.Context, selections ...execution.Selectio
 	return m.query(ctx, selectOp, selections)
 }
 
-// query asks each shard for its share of each page, and for whole pages only if that is not enough.
+// query first asks each shard only for its expected share of each page. If that is not enough to
+// fill the pages, query asks each shard for whole pages.
 func (m *Mirror) query(ctx context.Context, op operation[selecting, found], selections []execution.Selection) (*execution.Snapshot, error) {
 	cut, err := m.queryOnce(ctx, op, selections, m.o.Control.Last().ShardCount())
 	if errors.Is(err, query.ErrShort) {
@@ -118,8 +122,9 @@ func (m *Mirror) merge(ctx context.Context, selections []execution.Selection, sh
 	return cut, nil
 }
 
-// Position returns the position of a recorded request, or 0 unless this gateway can tell that in a
-// few seconds. Several shards have no common positions.
+// Position returns the position of a recorded request, or 0 if this gateway cannot determine it
+// within a few seconds. It always returns 0 if there are several shards, because they have no
+// common positions.
 func (m *Mirror) Position(ctx context.Context, id string) uint64 {
 	s := m.whole()
 	if s == nil {
@@ -175,5 +180,6 @@ func (m *Mirror) Describe(ctx context.Context, say func(line string)) error {
 	if err != nil {
 		return err
 	}
-	return m.CatchUp(ctx) // A lost part stalls the order, although no shard lags.
+	// If a part is lost, the serial order is stuck although no shard lags. CatchUp detects that.
+	return m.CatchUp(ctx)
 }

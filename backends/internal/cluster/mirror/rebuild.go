@@ -1,12 +1,13 @@
 // This file rebuilds a mirror that has a gap.
 //
-// The gateway that gets the command chooses one replica of each shard as its builder. The builders
-// begin a new epoch, in which every address reports its state. From its report on, the parts of an
-// address are complete, so a shard is whole once it has applied all reports. It then publishes a
-// snapshot, which its other replicas load.
+// The gateway that gets the command chooses one replica of each shard as the shard's builder. The
+// builders begin a new epoch, in which every address reports its state. After an address has
+// reported, the feed has all of its changes, so a shard is complete once it has applied all
+// reports. The builder then publishes a snapshot, which the shard's other replicas load.
 //
-// Invariant: all builders have begun the epoch, and have one count of processes, before the engine
-// writes the first part of the epoch. So they order and count all of its transactions alike.
+// Invariant: before the engine writes the first part of the epoch, all builders have begun the
+// epoch, and agree on the count of processes (see [update.newID]). So all builders order the
+// transactions of the epoch alike, and number its processes alike.
 
 package mirror
 
@@ -25,17 +26,19 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// Keys calls f with the names of addresses in an engine: Type/key for entities, and /key for requests and processes. It must name every entity and
-// process that exists at the time of the call, and may name anything else, even twice.
+// Keys calls f with the names of addresses in an engine: Type/key for entities, and /key for
+// requests and processes. It must name every entity and process that exists at the time of the
+// call, and may name anything else, even twice.
 type Keys func(ctx context.Context, f func(name string) error) error
 
-// maxRemembered bounds the sets of addresses that keep a rebuild from asking an address twice. Asking twice only takes time.
+// maxRemembered bounds the sets in which a rebuild remembers the addresses that it has asked for
+// reports. Forgetting an address is harmless, because asking it twice only takes time.
 const maxRemembered = 1 << 20
 
 // A plan identifies a rebuild.
 type plan struct {
 	Epoch       int64  `json:"epoch"`
-	LastProcess uint64 `json:"lastProcess"` // the greatest count of the builders
+	LastProcess uint64 `json:"lastProcess"` // the highest count of processes among the builders
 }
 
 // The commands of a rebuild, in their order.
@@ -54,7 +57,8 @@ var (
 // Rebuild starts a new epoch of the feed, and makes all shards equal to the engine, while requests
 // continue. It returns the number of addresses that were asked.
 //
-// A shard keeps its history: an engine cannot name the request ids whose answers have expired.
+// A shard keeps its history of requests, because an engine cannot list the request ids whose
+// answers have expired.
 func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int64)) (asked int64, err error) {
 	m.rebuilding.Lock()
 	defer m.rebuilding.Unlock()
@@ -64,7 +68,8 @@ func (m *Mirror) Rebuild(ctx context.Context, keys Keys, progress func(done int6
 	}
 	p := plan{Epoch: feed.NewEpoch()}
 	defer func() {
-		if err != nil { // Builders that miss this give up by themselves.
+		// Release the builders. A builder that misses this command gives up after a timeout.
+		if err != nil {
 			limited, cancel := context.WithTimeout(context.WithoutCancel(ctx), silence)
 			defer cancel()
 			_, _ = abandonOp.ask(limited, m, builders, p)
@@ -112,8 +117,8 @@ func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
 		if err != nil {
 			return audience{}, err
 		}
-		// A volunteer may have stopped while another shard was awaited. If the others began without
-		// it, they would be left with a gap.
+		// A volunteer may have stopped while this gateway was waiting for another shard. Check that all
+		// are still there: if the others began the rebuild without it, they would be left with a gap.
 		builders := repliers(volunteers)
 		_, err = confirmOp.ask(ctx, m, builders, none{})
 		if err == nil || attempt == attempts {
@@ -122,9 +127,11 @@ func (m *Mirror) chooseBuilders(ctx context.Context) (audience, error) {
 	}
 }
 
-// rateHistory returns [perfect] unless a replica may lack request ids that other replicas still have.
-// A replica that has kept its folder has the oldest ids, so it beats any that has not. Among equals,
-// the number of requests decides. Without an earlier feed, no replica has any ids.
+// rateHistory rates a replica as a builder, by how complete its history of request ids is. It
+// returns [perfect] unless the replica may lack ids that other replicas still have. A replica that
+// has kept its data folder has the oldest ids, so it ranks above any replica that has lost its
+// folder. Within each of these groups, more requests rank higher. If the deployment had no feed
+// before, no replica has any ids, so all are perfect.
 func rateHistory(ctx context.Context, at site, hadFeed bool) (uint64, error) {
 	at.mu.Lock()
 	r, lacks := at.copy, skippedAll
@@ -138,14 +145,15 @@ func rateHistory(ctx context.Context, at site, hadFeed bool) (uint64, error) {
 	case r == nil:
 		return 0, nil
 	}
-	found, _ := r.db.Summary(ctx) // A folder that cannot be read has none.
+	found, _ := r.db.Summary(ctx) // An unreadable folder counts as having no requests.
 	if lacks == skippedSome {
 		return perfect/2 + found.Position, nil
 	}
 	return found.Position, nil
 }
 
-// reportKeys makes the addresses that keys names report, and keeps the builders meanwhile.
+// reportKeys makes each address that keys names report its state. Meanwhile it renews the
+// reservations of the builders, so that they do not expire.
 func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys Keys, progress func(done int64)) (int64, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var renewing sync.WaitGroup
@@ -153,7 +161,8 @@ func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys
 	defer cancel(nil)
 	renewing.Go(func() {
 		for feed.Sleep(ctx, patience/4); ctx.Err() == nil; feed.Sleep(ctx, patience/4) {
-			// A builder that lags behind the reports is silent, but reads the renewals in time.
+			// Tolerate a missing reply. A builder that lags behind the reports does not reply soon, but
+			// still reads the renewals before its build expires.
 			limited, stop := context.WithTimeout(ctx, patience/4)
 			_, err := renewOp.ask(limited, m, builders, p)
 			stop()
@@ -181,7 +190,8 @@ func (m *Mirror) reportKeys(ctx context.Context, builders audience, p plan, keys
 	return w.done.Load(), err
 }
 
-// A builder has the rebuild for which a replica is reserved, between its commands.
+// A builder holds the rebuild for which a replica is reserved, from one command of the rebuild to
+// the next.
 type builder struct {
 	beginning sync.Mutex // locked by beginBuild, so that a later build finds the earlier one
 
@@ -195,7 +205,7 @@ type build struct {
 	epoch    int64
 	suspects []string
 	release  func()
-	expiry   *time.Timer // ends the build if its gateway is gone
+	expiry   *time.Timer // ends the build if the coordinating gateway stops renewing it
 }
 
 // anyEpoch stands for the epoch of any build.
@@ -260,8 +270,9 @@ func renewBuild(_ context.Context, at site, p plan) (none, error) {
 	return none{}, nil
 }
 
-// finishBuild makes the addresses report that only the shard knows, such as entities that the engine
-// no longer has. It then publishes the shard, and returns the number of these addresses.
+// finishBuild requests reports from the addresses that only the shard knows, such as entities that
+// the engine no longer has. It then publishes a snapshot of the shard, and returns the number of
+// these addresses.
 func finishBuild(ctx context.Context, at site, p plan) (int64, error) {
 	b := at.builder.take(p.Epoch)
 	if b == nil {
@@ -298,7 +309,8 @@ func finishBuild(ctx context.Context, at site, p plan) (int64, error) {
 // unfinished is the gap of a mirror whose rebuild has begun.
 const unfinished = "its rebuild was not finished"
 
-// beginEpoch prepares the data folder for the reports of a new epoch. It returns the suspect addresses, which the caller must ask.
+// beginEpoch prepares the data folder for the reports of a new epoch. It returns the suspect
+// addresses, which the caller must ask for reports.
 func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err error) {
 	end, err := s.o.Feed.Barrier()
 	if err != nil {
@@ -327,7 +339,8 @@ func (s *shard) beginEpoch(epoch int64) (r *replica, suspects []string, err erro
 		r.Cut = r.Cut.Passed()
 	}
 	err = u.store()
-	err = errors.Join(err, storage.ForMirror(r.db).ForgetWakes()) // The engine may have been restored from a savepoint.
+	// The stored wakes may be obsolete, because the engine may have been restored from a savepoint.
+	err = errors.Join(err, storage.ForMirror(r.db).ForgetWakes())
 	r.rebuilding, r.reported, r.wakes = true, map[string]bool{}, map[string]time.Time{}
 	return r, suspects, err
 }
@@ -354,7 +367,8 @@ func (s *shard) complete(ctx context.Context, r *replica) error {
 		return err
 	}
 	s.mu.Lock()
-	err := s.interrupted(r) // the replica has read on since
+	// Check again, because the replica has kept reading the feed meanwhile.
+	err := s.interrupted(r)
 	if err == nil {
 		u := s.newUpdate(r)
 		u.Wakes = r.wakes

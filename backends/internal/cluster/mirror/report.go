@@ -41,7 +41,8 @@ func newWindow(ctx context.Context) *window {
 	return w
 }
 
-// start waits for room, and then calls f on a new goroutine. It returns an error if an earlier f has.
+// start waits for room, and then calls f on a new goroutine. It returns an error if an earlier call
+// of f has failed.
 func (w *window) start(size int, f func(context.Context) error) error {
 	n := int64(min(max(3*size, leastSize), windowSize))
 	if w.room.Acquire(w.ctx, n) != nil {
@@ -58,7 +59,8 @@ func (w *window) start(size int, f func(context.Context) error) error {
 	return nil
 }
 
-// wait waits for all calls. err is the result of the code that has started them.
+// wait waits for all calls, and returns the first error among them. If none has failed, it returns
+// err, the error of the code that has started the calls.
 func (w *window) wait(err error) error {
 	if failed := w.group.Wait(); failed != nil {
 		return failed
@@ -66,7 +68,8 @@ func (w *window) wait(err error) error {
 	return err
 }
 
-// patience is how long a request of the mirror is repeated while the engine is unavailable or overloaded.
+// patience is how long a request of the mirror is repeated while the engine is unavailable or
+// overloaded.
 const patience = 2 * time.Minute
 
 // askEngine sends a request that may be repeated, and returns its result, which is a number.
@@ -91,7 +94,8 @@ func (m *Mirror) isAddress(name string) bool {
 	return ty == "" && key != "" || m.types[ty] != nil && m.types[ty].KeyFault(key) == ""
 }
 
-// report makes an address emit its state in the given epoch. It skips other names.
+// report makes the address with the given name write its state to the feed of the given epoch. It
+// does nothing if the name is not that of an address.
 func (m *Mirror) report(w *window, name string, epoch int64) error {
 	if !m.isAddress(name) {
 		return nil

@@ -1,5 +1,6 @@
-// This file divides a backup among the shards of a deployment, which may have another number of them.
-// The server has only one shard of each on its disk at a time, besides the shards that it keeps.
+// This file divides a backup among the shards of a deployment, which may have a different number of
+// shards than the backup. Besides the shards that the server keeps, its disk holds only one shard
+// of the backup and one of the deployment at a time.
 
 package mirror
 
@@ -26,24 +27,25 @@ import (
 // A source is a backup that is being restored.
 type source struct {
 	m         *Mirror
-	name, sum string // of its file, and its checksum
+	name, sum string // the name of the backup file, and its checksum
 	shards    int
 	dir       string // for temporary folders
 	talk      io.Writer
 
-	trimmed uint64 // number of requests that its histories no longer have
-	// lastProcess is the greatest count of processes. A shard only stores its count with changes of its own.
+	trimmed uint64 // number of requests that were trimmed from the histories of its shards
+	// lastProcess is the highest count of processes among the backup's shards. The counts can differ,
+	// because a shard stores its count only when it commits changes of its own.
 	lastProcess uint64
 	wakes       []wakeInShard
 
-	isChecked bool  // so the operator has seen the messages about each shard
-	loaded    int64 // number of values that the engine has got
+	isChecked bool  // check has run, so the messages about each shard have been shown
+	loaded    int64 // number of values that were loaded into the engine
 
 	db     *storage.Engine // the shard that was extracted last, or nil
 	number int             // of that shard
 }
 
-// A wakeInShard is a wake of a backup, with the deployment's shard that gets it.
+// A wakeInShard is a wake in the backup, with the shard of the deployment to which it will belong.
 type wakeInShard struct {
 	leader.Offer
 	shard int
@@ -79,14 +81,16 @@ func (b *source) open(shard int) (_ *storage.Engine, err error) {
 
 func (b *source) close() {
 	if b.db != nil {
-		_ = b.db.Close() // If it has failed, so do all later uses of its folder.
+		_ = b.db.Close() // If Close fails, so do all later uses of the folder.
 		b.db = nil
 	}
 }
 
-// check returns an error if the program cannot use the backup, and otherwise the summary of all shards.
+// check returns an error if the program cannot use the backup, and otherwise the summary of all
+// shards.
 func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
-	for shard := b.shards - 1; shard >= 0; shard-- { // The first one is needed next.
+	// Go backwards, so that shard 0, which the restore needs next, stays extracted.
+	for shard := b.shards - 1; shard >= 0; shard-- {
 		db, err := b.open(shard)
 		if err != nil {
 			return all, err
@@ -115,8 +119,8 @@ func (b *source) check(ctx context.Context) (all storage.Summary, _ error) {
 	return all, nil
 }
 
-// wakesOutside returns the times of the wakes that the other shards of the deployment get, by their
-// tokens.
+// wakesOutside returns the due times, by token, of the wakes that will belong to shards other than
+// the given one.
 func (b *source) wakesOutside(shard int) map[string]time.Time {
 	wakes := map[string]time.Time{}
 	for _, w := range b.wakes {
@@ -140,7 +144,7 @@ func (b *source) addressOf(p *process.Process) string {
 	return txn.ProcessKey(fmt.Sprint(b.sum, " ", p.ID), 0)
 }
 
-// folderOf returns the result of gather.
+// folderOf returns the folder that gather creates for a shard.
 func (b *source) folderOf(shard int) string { return filepath.Join(b.dir, fmt.Sprint("share-", shard)) }
 
 // gather returns a new data folder with the share of one of the deployment's shards.
@@ -153,7 +157,10 @@ func (b *source) gather(shard int) (dir string, _ error) {
 		b.close()
 		return dir, os.Rename(b.extracted(), dir)
 	}
-	// Both shards of a key are remainders of its hash. So they are equal modulo each common divisor.
+	// A key's shard in the backup and its shard in the deployment are both remainders of the key's
+	// hash, so they are equal modulo the greatest common divisor of the two shard counts. For example,
+	// with 4 shards in the backup and 6 in the deployment, shard 3 only gets keys from the shards 1
+	// and 3.
 	divisor := int(new(big.Int).GCD(nil, nil, big.NewInt(int64(n)), big.NewInt(int64(b.shards))).Int64())
 	for from := shard % divisor; from < b.shards; from += divisor {
 		db, err := b.open(from)
@@ -169,16 +176,17 @@ func (b *source) gather(shard int) (dir string, _ error) {
 	return dir, os.WriteFile(filepath.Join(dir, storage.RestoredFile), []byte(b.sum), 0o600)
 }
 
-// share returns what a shard of the deployment gets of the backup's shard from.
+// share returns the part of the backup's shard from that goes to the given shard of the deployment.
 func (b *source) share(from, shard int) mirrordb.Share {
 	n := b.m.o.Shards
-	x := mirrordb.Share{Trimmed: (b.trimmed + uint64(n) - 1) / uint64(n)} // The sum of the positions must not shrink.
+	// Round up, because the sum of the shards' positions must not shrink.
+	x := mirrordb.Share{Trimmed: (b.trimmed + uint64(n) - 1) / uint64(n)}
 	x.Has = func(ty, key string) bool { return shardOf(ty, key, n) == shard }
 	x.HasProcess = func(p *process.Process) bool {
 		if address := b.addressOf(p); address != "" {
 			return x.Has("", address)
 		}
-		return from%n == shard // It has ended, and any one shard can keep it.
+		return from%n == shard // The process has ended, and any one shard can keep it.
 	}
 	return x
 }

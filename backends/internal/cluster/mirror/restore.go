@@ -94,7 +94,8 @@ func notEmpty(why string) error {
 	return fmt.Errorf("the deployment is not empty (%s): restore to a new one, with a new data folder or new topics", why)
 }
 
-// admitRestore checks that a backup may be loaded, and makes the deployment refuse requests. before describes an earlier attempt.
+// admitRestore checks that a backup may be loaded, and makes the deployment refuse requests. before
+// describes an earlier attempt.
 func (m *Mirror) admitRestore(ctx context.Context, found storage.Summary, before feed.Restore, sum string, keys Keys, keep bool) (feed.Restore, error) {
 	switch {
 	case found.Processes && !keep:
@@ -112,8 +113,9 @@ func (m *Mirror) admitRestore(ctx context.Context, found storage.Summary, before
 	if err := m.checkEmpty(ctx, keys); err != nil { // another gateway may have accepted a request meanwhile
 		return restore, errors.Join(err, m.o.Control.SetRestore(ctx, feed.Restore{}))
 	}
-	// The original may still run. A copy must neither charge cards again, nor take partitions from
-	// it.
+	// The original deployment may still be running. Hold the copy, so that its processes do not repeat
+	// outside calls, such as charging a card, and its consumers do not take partitions from the
+	// original.
 	if found.Processes || lane.Consumes(m.o.Program) {
 		if err := m.o.Control.SetHeld(ctx, true); err != nil {
 			return restore, err
@@ -154,8 +156,9 @@ func (m *Mirror) checkEmpty(ctx context.Context, keys Keys) error {
 	})
 }
 
-// restoreShard loads one shard's share of a backup into the engine. If keep is set, the share becomes
-// the snapshot start of that shard, whose location restoreShard adds.
+// restoreShard loads one shard's share of a backup into the engine. If keep is set, the share also
+// becomes the shard's first snapshot: restoreShard returns start with the snapshot's location
+// added.
 func (m *Mirror) restoreShard(ctx context.Context, from *source, shard int, at time.Time, start feed.Snapshot, keep bool) (_ feed.Snapshot, err error) {
 	dir, err := from.gather(shard)
 	if err != nil {
@@ -192,8 +195,8 @@ func (m *Mirror) ofShard(shard int) string {
 	return fmt.Sprint(" of shard ", shard)
 }
 
-// loadAll loads the entities, request ids and processes in db, a share of a backup. It also stores each state and process in db as the
-// engine has it, so that they can be compared.
+// loadAll loads the entities, request ids and processes in db, a share of a backup. It also stores
+// each state and process in db as the engine has it, so that they can be compared.
 func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, shard int, at time.Time) error {
 	var total int64
 	err := errors.Join(
@@ -259,7 +262,8 @@ func (m *Mirror) loadAll(ctx context.Context, db *storage.Engine, from *source, 
 	return nil
 }
 
-// eachProcess calls f with each process in db, a part of the backup, and with its JSON. It gives the process its address.
+// eachProcess calls f with each process in db, a part of the backup, and with its JSON. It gives
+// the process its address.
 func (b *source) eachProcess(ctx context.Context, db *storage.Engine, f func(p *process.Process, text []byte) error) error {
 	return db.EachProcess(ctx, 0, func(p *process.Process) (bool, error) {
 		_ = db.Adopt(p) // one that does not fit keeps its form, and Resume reports it
@@ -315,7 +319,8 @@ func (m *Mirror) loadOne(ctx context.Context, r txn.Request, value []byte) error
 	}
 }
 
-// adopt begins the epoch of a snapshot of each shard. This gateway's shards get the folders of these snapshots.
+// adopt begins the epoch of the snapshots, of which there is one for each shard, and announces
+// them. This gateway's own shards take over the folders from which the snapshots were made.
 func (m *Mirror) adopt(ctx context.Context, from *source, snapshots []feed.Snapshot) error {
 	for _, s := range m.shards {
 		defer s.reserve()()

@@ -32,22 +32,25 @@ type shard struct {
 	m        *Mirror
 	o        *Options
 	number   int
-	dir      string // has the data folder
+	dir      string // contains the data folder
 	log      *slog.Logger
 	archiver *archiver.Archiver // may be nil
 
-	jitter   float64       // in [0, 1)
-	hurry    chan struct{} // contains a token if a read waits
-	working  sync.Mutex    // locked while a snapshot is written, the shard is rebuilt, or a backup is restored
-	applied  atomic.Int64  // number of transactions
-	foreign  atomic.Int64  // number of writes to other shards
-	kept     atomic.Int64  // offset of the first record that a gateway without others needs for the shard
+	jitter float64       // in [0, 1)
+	hurry  chan struct{} // contains a token if a read waits
+	// working is locked while a snapshot is written, the shard is rebuilt, or a backup is restored.
+	working sync.Mutex
+	applied atomic.Int64 // number of transactions
+	foreign atomic.Int64 // number of writes to other shards
+	// kept is the offset of the first record of the feed that the shard needs. It is only used if
+	// there are no other gateways.
+	kept     atomic.Int64
 	metrics  *process.Metrics
 	waiters  tracker.Waiters
 	attempts attempts
 	election *leader.Election
 	leader   *leader.Leader
-	left     context.Context // ends schedule
+	left     context.Context // canceled by leave, to make schedule return
 	leave    context.CancelFunc
 
 	collector *collect.Collector
@@ -58,7 +61,7 @@ type shard struct {
 	copy     *replica      // nil unless the data folder is open
 	owned    bool          // a rebuild or a restore decides which replica is open
 	problem  error         // why the replica does not advance
-	advanced chan struct{} // closed and replaced when one of these has changed
+	advanced chan struct{} // closed and replaced when a field above, under mu, changes
 }
 
 func newShard(m *Mirror, number int) *shard {
@@ -94,8 +97,9 @@ func (s *shard) hasten() {
 	}
 }
 
-// read calls f with a data folder that contains every request which was answered before the call, and only whole transactions. The
-// folder may advance meanwhile, so it does not fit those of other shards. If read returns an error, the results of f must not be used.
+// read calls f with a data folder that contains every request that was answered before the call,
+// and only whole transactions. The folder may advance while f runs, so what f sees need not be
+// consistent with other shards. If read returns an error, the results of f must not be used.
 func (s *shard) read(ctx context.Context, f func(*storage.Engine) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
@@ -109,13 +113,15 @@ func (s *shard) read(ctx context.Context, f func(*storage.Engine) error) error {
 	err = f(r.db)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if gap := r.fault(); gap != nil { // f may have seen what the replica has applied since
+	// If a gap has appeared meanwhile, f may have seen data from after the gap.
+	if gap := r.fault(); gap != nil {
 		return gap
 	}
 	return err
 }
 
-// caughtUp returns the replica of the current epoch, once it contains every request that was answered before the call.
+// caughtUp returns the replica of the current epoch, once it contains every request that was
+// answered before the call.
 func (s *shard) caughtUp(ctx context.Context) (*replica, error) {
 	if s.o.Control.Epoch() == 0 {
 		return nil, ErrNoFeed
@@ -147,7 +153,8 @@ func (s *shard) await(ctx context.Context, usable func(*replica) (bool, error)) 
 	return s.reach(ctx, barrier, usable)
 }
 
-// reach waits until there is a replica that has passed a barrier, and for which usable returns true. It returns the first error of usable.
+// reach waits until the open replica has passed the given barrier, and usable returns true for it.
+// If usable returns an error, reach returns that error at once.
 func (s *shard) reach(ctx context.Context, barrier int64, usable func(*replica) (bool, error)) (_ *replica, err error) {
 	for {
 		s.mu.Lock()
@@ -274,7 +281,7 @@ func (s *shard) replace(r *replica) (err error) {
 	return err
 }
 
-// reserve keeps the shard for a rebuild or a restore, until the result is called.
+// reserve reserves the shard for a rebuild or a restore, until release is called.
 func (s *shard) reserve() (release func()) {
 	s.working.Lock()
 	set := func(owned bool) {

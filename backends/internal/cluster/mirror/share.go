@@ -34,18 +34,20 @@ func (s *shard) others() (numbers []int) {
 	return numbers
 }
 
-// uncountedIDs is the least id of a process that the shards cannot count together. JavaScript still
-// has such numbers exactly.
+// uncountedIDs is the start of the range of ids for processes that the shards cannot number with
+// their common count; see [update.newID]. JavaScript still represents such numbers exactly.
 const uncountedIDs = 1_000_000_000_000_000
 
-// newID returns the id that the process in a part gets if its shard does not know it yet. It must be
-// called for the part of each process, in the serial order. offset is that of the part. The result is
-// 0 if there is only one shard, whose data folder counts by itself.
+// newID returns the id for the process in the part p, to be used if the process's shard does not
+// know the process yet. It must be called for every part of a process, in the serial order. offset
+// is the part's offset in the feed. The result is 0 if there is only one shard, because its data
+// folder then assigns the ids itself.
 //
-// Invariant: no two processes have one id, though the shards never compare their ids. All shards see
-// the same starts in the same order, so each counts all of them. But a shard with a gap has lost that
-// order, and only a shard itself knows whether a reported process is new to it. So these processes
-// take their ids from their offsets, and a rebuild gives all shards the same count again.
+// Invariant: no two processes have the same id, although the shards never compare their ids. All
+// shards see the same process starts in the same order, so each shard counts all of them, and gets
+// the same numbers. This fails in two cases: a shard with a gap has lost the order, and only the
+// owning shard knows whether a process reported in a rebuild is new to it. In these cases the id is
+// uncountedIDs plus the offset, and a rebuild gives all shards the same count again.
 func (u *update) newID(p *txn.Part, offset int64) uint64 {
 	r := u.r
 	isStart := p.Access == txn.Written && p.Before == 0 && p.Value != nil
@@ -59,7 +61,8 @@ func (u *update) newID(p *txn.Part, offset int64) uint64 {
 	return uncountedIDs + uint64(offset)
 }
 
-// passOver takes a part of another shard that is no read. Subscribers, callers and listeners learn of it.
+// passOver handles a part that belongs to another shard, and is not a read. The part is not stored,
+// but this gateway's subscribers and waiting callers, and the collector of signals, learn of it.
 func (u *update) passOver(p *txn.Part) {
 	u.foreign.Add(1)
 	if p.Type != "" {
@@ -69,7 +72,7 @@ func (u *update) passOver(p *txn.Part) {
 		return
 	}
 	text := p.Value
-	if text == nil && p.Record != nil { // It has ended.
+	if text == nil && p.Record != nil { // The process has ended.
 		text = p.Record.Arguments
 	}
 	hasOutcome := bytes.Contains(text, []byte(`"Response":`)) || bytes.Contains(text, []byte(`"Failure":{`))
@@ -83,7 +86,8 @@ func (u *update) passOver(p *txn.Part) {
 // offset is that of the part.
 func (u *update) noteWake(p *txn.Part, offset int64) {
 	wake, isWake := u.leader.WakeIn(p.Value)
-	if !isWake || offset < u.r.rebuiltFrom { // A restored engine may lack a wake from before a rebuild.
+	// Ignore a wake from before the last rebuild, because a restored engine may no longer have it.
+	if !isWake || offset < u.r.rebuiltFrom {
 		return
 	}
 	wakes := u.Wakes

@@ -1,4 +1,5 @@
-// This file opens the data folder, fills it from a snapshot, writes snapshots, and deletes what they replace.
+// This file opens the data folder, fills it from a snapshot, writes snapshots, and deletes what
+// they replace.
 
 package mirror
 
@@ -22,8 +23,8 @@ import (
 // folder returns the path of the data folder.
 func (s *shard) folder() string { return filepath.Join(s.dir, Folder) }
 
-// Folder is the name of the mirror's data folder in Options.Dir. If there are several shards,
-// each has a subfolder for it.
+// Folder is the name of the mirror's data folder in Options.Dir. If there are several shards, each
+// shard has a subfolder of Options.Dir, which contains the shard's data folder.
 const Folder = "mirror"
 
 // newCursor returns the cursor of a shard that has read nothing.
@@ -39,7 +40,8 @@ func (m *Mirror) newCursor(shard int) cursor {
 func (s *shard) openFolder() (*replica, error) {
 	o := s.m.storageOptions()
 	o.Archiver, o.Log = s.archiver, s.log
-	s.archiver.Follow(0) // The commits of a start leave the folder as far as it was.
+	// The commits that Open makes do not advance the folder in the feed.
+	s.archiver.Follow(0)
 	db, err := storage.Open(s.folder(), s.o.Program, s.o.IR, o)
 	if err != nil {
 		return nil, err
@@ -47,7 +49,9 @@ func (s *shard) openFolder() (*replica, error) {
 	if err := os.WriteFile(filepath.Join(s.folder(), storage.MirrorFile), nil, 0o600); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	_ = os.Remove(filepath.Join(s.folder(), storage.HeldFile)) // from a backup or snapshot; the deployment decides what is held
+	// A backup or a snapshot may have left this file, but the control log decides whether processes
+	// are held.
+	_ = os.Remove(filepath.Join(s.folder(), storage.HeldFile))
 	r := &replica{
 		db: db, cursor: s.m.newCursor(s.number), backlog: -1, snapshot: s.o.Control.Last().Of(s.number).Snapshot.Feed,
 		checksums: map[string]int64{}, barriers: map[int64]barrier{},
@@ -81,8 +85,8 @@ func (s *shard) removeFolder() error {
 	return os.RemoveAll(s.folder())
 }
 
-// open replaces the replica old, which may be nil, by the best one for the current epoch. outrun says that the feed no longer has
-// the records that old needs.
+// open replaces the replica old, which may be nil, by the best one for the current epoch. outrun
+// says that the feed no longer has the records that old needs.
 func (s *shard) open(ctx context.Context, old *replica, outrun bool) error {
 	if !s.working.TryLock() {
 		s.pause(ctx, fetchWait)
@@ -108,8 +112,8 @@ func (s *shard) open(ctx context.Context, old *replica, outrun bool) error {
 	return s.replace(r)
 }
 
-// best returns the existing data folder if it can follow the feed, and otherwise one from the newest snapshot. If there is none, the result
-// has a gap.
+// best opens the existing data folder if it can follow the feed, and otherwise creates a folder
+// from the newest snapshot. If there is no usable snapshot, the returned replica has a gap.
 func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*replica, error) {
 	epoch, newest := state.Epoch(), state.Of(s.number).Snapshot
 	var r *replica
@@ -119,7 +123,8 @@ func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*repl
 	} else if errors.Is(why, fs.ErrNotExist) {
 		why = errors.New("the folder is missing")
 	}
-	if errors.As(why, new(*fs.PathError)) && !errors.Is(why, fs.ErrNotExist) { // such as a full disk: the folder may be fine
+	// After an error such as a full disk, the folder may be fine, so do not replace it.
+	if errors.As(why, new(*fs.PathError)) && !errors.Is(why, fs.ErrNotExist) {
 		return nil, why
 	}
 	if why == nil && r.Epoch == epoch && !outrun {
@@ -128,7 +133,8 @@ func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*repl
 	// The first epoch begins with an empty folder at offset 0.
 	fromStart := epoch == state.First && newest.Epoch != epoch && !outrun
 	loadable := newest.Epoch == epoch && newest.Key != "" && (!outrun || why != nil || r.from < newest.Feed)
-	if why == nil && newest.IsLate && r.Skipped != skippedAll { // Both have a gap, but only the folder has the history.
+	// The folder and the snapshot both have a gap, but only the folder has the history of requests.
+	if why == nil && newest.IsLate && r.Skipped != skippedAll {
 		loadable = false
 	}
 	if why == nil && !fromStart && !loadable { // its keys and request ids will serve the rebuild
@@ -158,8 +164,9 @@ func (s *shard) best(ctx context.Context, state *feed.State, outrun bool) (*repl
 	return r, s.skip(r, epoch, fmt.Sprintf("it can use neither its folder nor a snapshot: %v", why))
 }
 
-// skip gives a replica a gap, and lets it continue at the end of the feed. Unless the deployment has a snapshot of the epoch, the replica
-// belongs to no epoch, so the next such snapshot replaces it. After an error the replica is closed.
+// skip gives a replica a gap, and lets it continue at the end of the feed. Unless the deployment
+// has a snapshot of the epoch, the replica belongs to no epoch, so the next such snapshot replaces
+// it. After an error the replica is closed.
 func (s *shard) skip(r *replica, epoch int64, why string) error {
 	end, err := s.o.Feed.Barrier()
 	if err != nil {
@@ -197,8 +204,9 @@ func (s *shard) load(ctx context.Context, from feed.Snapshot) (*replica, error) 
 	return r, nil
 }
 
-// shorten writes a snapshot if the feed has grown by twice the size of the previous one. Gateways elect no leader for that. Their
-// thresholds differ, so usually one is first, and the others see its snapshot.
+// shorten writes a snapshot if the feed has grown by twice the size of the previous snapshot. The
+// gateways elect no leader for this task. Their thresholds differ slightly, so usually one gateway
+// is first, and the others see its snapshot.
 func (s *shard) shorten(ctx context.Context) error {
 	if !s.working.TryLock() {
 		return nil
@@ -213,7 +221,9 @@ func (s *shard) shorten(ctx context.Context) error {
 	s.mu.Lock()
 	r := s.copy
 	due := r != nil && r.Epoch == state.Epoch() && r.Read > threshold
-	if due && r.Skipped != skippedNothing && !s.m.isAlone() { // it must not replace the snapshots of healthy mirrors, which come earlier
+	// A replica that has skipped records waits longer, so that healthy replicas write their snapshots
+	// first, and its own does not replace theirs.
+	if due && r.Skipped != skippedNothing && !s.m.isAlone() {
 		due = r.Read > 4*threshold
 	}
 	s.mu.Unlock()
@@ -228,7 +238,8 @@ func (s *shard) publish(ctx context.Context, r *replica) error {
 	s.mu.Lock()
 	r.Read = 0
 	err := s.save(r)
-	next := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()} // the copy may be newer, and then needs less
+	// The copy may be newer than this offset. It then only needs less of the feed than it says.
+	next := feed.Snapshot{Epoch: r.Epoch, Feed: r.first()}
 	next.IsLate = r.Skipped == skippedAll
 	s.mu.Unlock()
 	if err != nil {
@@ -238,9 +249,10 @@ func (s *shard) publish(ctx context.Context, r *replica) error {
 	return err
 }
 
-// publishCopy writes the snapshot next, which copyTo creates, and returns its location. It deletes
-// what the previous snapshot does not need: replicas that are a little behind, or are loading that
-// one, can continue. The caller must hold s.working.
+// publishCopy writes the snapshot next, whose data copyTo creates, and returns its location. It
+// deletes only the records that the previous snapshot does not need, so that replicas that are a
+// little behind, or are loading the previous snapshot, can continue. The caller must hold
+// s.working.
 func (s *shard) publishCopy(ctx context.Context, next feed.Snapshot, copyTo func(dir string) error) (_ feed.Location, err error) {
 	previous := s.o.Control.Last().Of(s.number).Snapshot
 	if !s.m.isAlone() {

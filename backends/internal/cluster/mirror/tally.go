@@ -1,8 +1,10 @@
-// This file collects the replies to a question, repeats the question, and decides when it has failed.
+// This file collects the replies to a question, repeats the question, and decides when the question
+// has failed.
 //
-// Invariant: the replies of a result are all to the same barrier. A replica that restarts has lost its
-// snapshots, so a question is repeated with a new barrier if a shard stays silent. The replies to the
-// first barrier are still collected, because the shard may only lag, but never mixed with later ones.
+// Invariant: all replies that make up a result are from the same barrier. A replica that restarts
+// loses its snapshots, so a question is repeated with a new barrier if a shard stays silent. The
+// replies to the first barrier are still collected, because the shard may only be lagging, but they
+// are never mixed with the replies to later barriers.
 
 package mirror
 
@@ -22,7 +24,7 @@ const (
 	// silence is the time after which a shard that says nothing no longer counts as working.
 	silence      = 2 * time.Second
 	longestRetry = 2 * silence // between two barriers of a question
-	// grace is how long a healthy replica is awaited after another one has declined.
+	// grace is how long to wait for a healthy replica after another replica of the shard has declined.
 	grace = 3 * silence
 )
 
@@ -30,16 +32,16 @@ const (
 type tally struct {
 	m       *Mirror
 	q       *question
-	numbers []uint64 // under which the question was sent
+	numbers []uint64 // the numbers under which the question was sent
 	began   time.Time
 	retry   time.Time // when it may be sent again
 
-	sets    map[setKey]map[int]reply // the replies that fit together, by shard
-	best    setKey                   // of the largest set
-	working map[int]time.Time        // by shard: when it last said so
+	sets    map[setKey]map[int]reply // sets of replies that can be combined, each by shard
+	best    setKey                   // key of the largest set
+	working map[int]time.Time        // by shard: time of its last Working reply
 	faults  map[int]fault            // by shard
 	stalls  map[int]error            // by shard: why it has not reached the barrier
-	reserve []reply                  // the second-best results, until their time has come
+	reserve []reply                  // second-best results, which are only used after reserveTime
 }
 
 type setKey struct {
@@ -62,7 +64,8 @@ func newTally(m *Mirror, q *question) *tally {
 	}
 }
 
-// wait returns a reply of each shard, or one that decides. With an error, it returns the largest set.
+// wait returns one reply for each shard, or a single reply that decides the question (see
+// handler.decides). If wait returns an error, it also returns the largest set of replies so far.
 func (t *tally) wait(ctx context.Context) (map[int]reply, error) {
 	ticker := time.NewTicker(silence / 8)
 	defer ticker.Stop()
@@ -97,12 +100,14 @@ func (t *tally) wait(ctx context.Context) (map[int]reply, error) {
 
 func (t *tally) isComplete() bool { return len(t.sets[t.best]) == len(t.q.shards) }
 
-// isOfOtherVersion reports whether a reply is of another version of the program, and that matters.
+// isOfOtherVersion reports whether r comes from another version of the program although the
+// question prefers this gateway's version.
 func (t *tally) isOfOtherVersion(r reply) bool {
 	return t.q.versions == oneVersion && r.Hash != t.m.o.Program.Hash
 }
 
-// reserveTime returns how long a better replica is awaited. Queries cannot wait for long.
+// reserveTime returns how long to wait for a better result before using a second-best one. The time
+// is short for queries, which cannot wait long.
 func (t *tally) reserveTime() time.Duration {
 	switch {
 	case t.q.text == nil: // There is no other replica.
@@ -120,12 +125,14 @@ func (t *tally) rankOf(r reply) uint64 {
 	return t.q.rank(r.value)
 }
 
-// useReserve adds the second-best results. Of those for one shard, the best one counts.
+// useReserve adds the second-best results to the tally. If a shard has several, the one with the
+// highest rank counts.
 func (t *tally) useReserve() {
 	slices.SortStableFunc(t.reserve, func(a, b reply) int { return cmp.Compare(t.rankOf(b), t.rankOf(a)) })
 	state := t.m.o.Control.Last()
 	for _, r := range t.reserve {
-		// A leader has no gap, so its result would be perfect. It only lags.
+		// If the shard has a leader, keep waiting. A leader has no gap, so its result will be perfect;
+		// the leader is only lagging.
 		hasBetter := t.q.rank != nil && t.q.text != nil && !state.Of(r.Shard).IsVacant()
 		if !hasBetter {
 			t.addResult(r)
@@ -134,8 +141,8 @@ func (t *tally) useReserve() {
 	t.reserve = nil
 }
 
-// isResult reports whether a reply has a result that may be used. A replica that was frozen during
-// a rebuild has none.
+// isResult reports whether a reply has a result that may be used. A result from an earlier epoch
+// may not, such as that of a replica that was frozen during a rebuild.
 func (t *tally) isResult(r reply) bool {
 	return r.Kind == feed.Done && (t.q.isCommand || r.Epoch == t.m.o.Control.Epoch())
 }
@@ -188,7 +195,8 @@ func (t *tally) addResult(r reply) {
 	}
 }
 
-// errOtherVersion is the fault of a replica whose result does not fit because of its program.
+// errOtherVersion is the fault of a replica whose result cannot be used, because the replica runs
+// another version of the program.
 var errOtherVersion = execution.Errorf("Conflict", "no replica that runs this version of the program has answered: upgrade one replica of each shard, and then the others")
 
 // review returns an error if the question has failed, and sends it again if a shard is silent.
@@ -214,14 +222,15 @@ func (t *tally) review(ctx context.Context) error {
 			return t.m.blame(shard, err)
 		}
 	}
-	// A chosen replica that has lost the question has also lost what it was chosen for.
+	// Do not repeat a question to specific replicas. If such a replica has lost the question, it has
+	// also lost the state for which it was chosen.
 	if hasSilent && t.q.replicas == nil && now.After(t.retry) {
 		t.numbers, t.retry = append(t.numbers, t.m.send(t.q)), now.Add(longestRetry)
 	}
 	return ctx.Err()
 }
 
-// failure returns an error if a silent shard is not to be awaited any longer.
+// failure returns an error if the asker should stop waiting for a silent shard.
 func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
 	m, silent := t.m, min(now.Sub(t.began), now.Sub(t.working[shard]))
 	state := m.o.Control.Last()
@@ -232,7 +241,7 @@ func (t *tally) failure(ctx context.Context, shard int, now time.Time) error {
 	if f, ok := t.faults[shard]; ok {
 		fail, _ := errors.AsType[*sfc.Error](f.err)
 		isOfVersion := fail != nil && fail.Code == errOtherVersion.Code
-		// If the shard has a leader, that replica has no gap, and is awaited until the timeout.
+		// If the shard has a leader, the leader's replica has no gap, so wait for it until the timeout.
 		hasNoBetter := now.Sub(f.since) >= grace && (isVacant || isOfVersion)
 		isOnlyReplica := t.q.text == nil || t.q.replicas != nil
 		if isLate || isDown || hasNoBetter || isOnlyReplica {

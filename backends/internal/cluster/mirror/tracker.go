@@ -18,7 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/execution"
 )
 
-// Waiters implements [tracker.Tracker]. Callers poll on a gateway without replicas.
+// Waiters implements [tracker.Tracker]. It returns nil on a gateway without replicas, where callers
+// must poll.
 func (m *Mirror) Waiters() *tracker.Waiters {
 	if s := m.first(); s != nil {
 		return &s.waiters
@@ -68,7 +69,8 @@ const (
 	maxPage               = 4 << 20   // bytes, roughly
 )
 
-// A replica lists processes in the form of its own version.
+// listOp needs replicas that run the asker's version of the program, because a replica lists
+// processes in the form of its own version.
 var listOp = define(handler{name: "list processes", versions: ownVersion, isHeavy: true}, func(ctx context.Context, at site, want listing) (x page, err error) {
 	size := 0
 	err = at.db.Tracker().Each(ctx, want.Ended, want.After, func(p *process.Process, unfit error) bool {
@@ -93,7 +95,8 @@ var listOp = define(handler{name: "list processes", versions: ownVersion, isHeav
 
 // Each implements [tracker.Tracker]. It asks the shards for pages, each time at a new barrier.
 func (m *Mirror) Each(ctx context.Context, ended bool, after uint64, f func(*process.Process, error) bool) error {
-	ctx = context.WithValue(ctx, execution.BudgetKey{}, nil) // Only one page is kept at a time.
+	// Do not charge the request's memory budget, because only one page is kept at a time.
+	ctx = context.WithValue(ctx, execution.BudgetKey{}, nil)
 	for want := (listing{ended, after, firstPage}); ; want.Limit = laterPages {
 		pages, err := listOp.read(ctx, m, want)
 		if err != nil {
@@ -128,10 +131,12 @@ func (x listed) unfit() error {
 	return errors.New(x.Unfit)
 }
 
-// Attempts implements [tracker.Tracker]. The processes of [Mirror.Each] already have theirs.
+// Attempts implements [tracker.Tracker]. It returns nil, because the processes that [Mirror.Each]
+// lists already include their failed attempts.
 func (*Mirror) Attempts() []process.Attempts { return nil }
 
-// hasten is the value of Attempts.Count in a record of the feed that asks the leader for the next attempts of a process.
+// hasten is a special value of Attempts.Count. A record of the feed with this value asks the leader
+// to make the next attempts of a process's outside calls now.
 const hasten = -1
 
 // Hasten implements [tracker.Tracker].
@@ -152,7 +157,8 @@ func (s *shard) sweep(ctx context.Context) error {
 	return nil
 }
 
-// eachResponse calls f with the address and the JSON of each ended process in db that a client has called.
+// eachResponse calls f with the address and the JSON of each ended process in db that a client has
+// called.
 func eachResponse(ctx context.Context, db *storage.Engine, f func(address string, text []byte) error) (err error) {
 	failed := db.Tracker().Each(ctx, true, 0, func(p *process.Process, _ error) bool {
 		if p.Track.Called != "" {
