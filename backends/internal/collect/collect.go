@@ -51,8 +51,8 @@ type Record struct {
 
 const signalType = "SfcSignal"
 
-// GroupOf returns what the entities have in common that one store must have together: the id of the
-// signal for its records, and the key for any other entity.
+// GroupOf returns the key of an entity's group. All entities of a group must be in the same store.
+// For the records of a signal the result is the signal's id, and for any other entity it is key.
 func GroupOf(ty, key string) string {
 	if ty == signalType {
 		return signalOf(key)
@@ -81,9 +81,11 @@ const (
 
 // A Collector collects the signals of a store. Its methods may be called concurrently. Those of a nil collector do nothing.
 type Collector struct {
-	Store  Store
-	Batch  int  // about how many signals are in memory at a time
-	Stores int  // that have a share of the data each, and whose collectors all search this one
+	Store Store
+	Batch int // about how many signals are in memory at a time
+	// Stores is the number of stores among which the data is divided. The collector of each of them
+	// also searches this store.
+	Stores int
 	Eager  bool // for tests: collect without pauses, also in the background under a virtual clock
 
 	clock       *execution.Clock

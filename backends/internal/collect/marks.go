@@ -96,7 +96,7 @@ func (m *Marks) value(v reflect.Value) (size int) {
 	return size
 }
 
-// IDs returns the ids of the signals that are marked, or of the others.
+// IDs returns the ids of the marked signals if marked is true, and otherwise the unmarked ones.
 func (m *Marks) IDs(marked bool) (ids []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -91,7 +91,8 @@ type batch struct {
 	roots, reached time.Duration // costs of the states and processes, and of the batch's reachable signals
 }
 
-// markRoots marks the signals that the states, the processes and the other signals refer to.
+// markRoots marks the signals that the states, the processes and the signals outside the batch
+// refer to.
 func (b *batch) markRoots(s Snapshot) error {
 	m := b.marks
 	return errors.Join(
@@ -105,7 +106,8 @@ func (b *batch) markRoots(s Snapshot) error {
 	)
 }
 
-// Search returns those of the signals of another store that a snapshot refers to.
+// Search returns those of the ids that the snapshot s refers to. The ids name signals of another
+// store.
 func Search(s Snapshot, ids []string) ([]string, error) {
 	set := map[string]bool{}
 	for _, id := range ids {
