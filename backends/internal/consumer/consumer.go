@@ -15,10 +15,11 @@
 // Its successor runs the records 7 and 9, and sets the position to 10. When the first server wakes,
 // its transaction finds 10 instead of 7, and does nothing.
 //
-// A bad record takes three steps. A transaction adds it to position.Rejected, so that no server
-// runs it any more. Then it is written to the dead-letter topic. Then a transaction moves the
-// position past it. Without the first step, a record could become a dead letter, and succeed after
-// a crash.
+// A bad record is handled in three steps. First, a transaction adds the record to
+// position.Rejected, so that no server runs it any more. Then the record is written to the
+// dead-letter topic. Last, a transaction moves the position past the record. Without the first
+// step, a server could write the dead letter and crash, and the record could then succeed on a
+// retry.
 package consumer
 
 import (
@@ -37,18 +38,19 @@ import (
 // Options are the settings of a consumer.
 type Options struct {
 	lane.Server
-	Brokers string                        // for operators
-	Connect func() (*kafka.Client, error) // to these brokers
-	Prefix  string                        // of the names of the deployment's groups and topics
-	Alone   bool                          // whether only one server of the deployment consumes at a time
+	Brokers string                        // shown to operators
+	Connect func() (*kafka.Client, error) // connects to Brokers
+	Prefix  string                        // begins the names of the deployment's groups and topics
+	// Alone says that only one server of the deployment consumes at a time.
+	Alone bool
 
-	// Tick is the period of the consumer's checks, and of the updates of idle lanes. Zero means
-	// five seconds. It decides when something is tried, and never what is safe.
+	// Tick is the period of the consumer's checks, and of the updates of idle lanes. Zero means five
+	// seconds. Tick affects only when things are tried; correctness never depends on it.
 	Tick time.Duration
 }
 
-// maxRequests bounds the transactions of a server's lanes that run at a time, so that the queue of
-// the engine has room for clients.
+// maxRequests bounds the number of concurrent transactions of all lanes of a server, so that the
+// engine's queue has room for the requests of clients.
 const maxRequests = 128
 
 type consumer struct {
@@ -142,7 +144,7 @@ func (c *consumer) Resume(ctx context.Context, name string) error {
 	return c.find(name).resume(ctx)
 }
 
-// enter waits until one more request may run. Unless it returns an error, leave must follow.
+// enter waits until one more request may run. If it returns nil, the caller must call leave later.
 func (c *consumer) enter(ctx context.Context) error {
 	select {
 	case c.requests <- struct{}{}:
@@ -162,8 +164,8 @@ func sleep(ctx context.Context, d time.Duration) {
 	}
 }
 
-// interruptible calls f, and does not wait for it when ctx has ended. It is for calls of Kafka,
-// which take no context, and would keep a server from stopping while a broker is silent.
+// interruptible calls f, and returns early if ctx ends first. It is for calls to Kafka, which take
+// no context, and would otherwise keep a server from stopping while a broker does not answer.
 func interruptible[T any](ctx context.Context, f func() (T, error)) (T, error) {
 	type result struct {
 		value T

@@ -27,7 +27,7 @@ func (d deadLetter) record(topic string) kafka.Record {
 	const room, kept = kafka.MaxRecord - 64<<10, 1 << 20
 	if sizeOf(d.Record) <= room {
 		r.Headers = append(r.Headers, d.Headers...)
-	} else { // it would block its lane for ever
+	} else { // Truncate it, or Kafka's refusal would block the lane for ever.
 		r.Key, r.Value = r.Key[:min(len(r.Key), kept)], r.Value[:min(len(r.Value), kept)]
 		add("sfc-truncated", "true")
 	}

@@ -1,4 +1,5 @@
-// This file stops a topic of which Kafka has lost records, and resumes it.
+// This file stops the consumption of a topic when Kafka has lost some of its records, and resumes
+// it.
 
 package consumer
 
@@ -20,7 +21,7 @@ func (t *topic) stop(ctx context.Context, v view, why string) error {
 	return t.replace(ctx, v, v.origin)
 }
 
-// An alignment has the result of [kafka.Leader.Align] for each mark of some lanes.
+// An alignment maps each mark of some lanes to the result of [kafka.Leader.Align] for that mark.
 type alignment map[kafka.Mark]kafka.Mark
 
 func align(leader *kafka.Leader, workers []*worker) (alignment, error) {
@@ -40,7 +41,8 @@ func align(leader *kafka.Leader, workers []*worker) (alignment, error) {
 	return aligned, nil
 }
 
-// broken returns the first mark of p that does not hold any more.
+// broken returns the first mark of p that no longer matches the partition, because Kafka has lost
+// records before the mark.
 func (a alignment) broken(p position) (_ kafka.Mark, found bool) {
 	for _, m := range p.marks() {
 		if a[m] != m {
@@ -50,8 +52,8 @@ func (a alignment) broken(p position) (_ kafka.Mark, found bool) {
 	return kafka.Mark{}, false
 }
 
-// verify returns nil if Kafka has all that the lanes have read, and all that they have not. If
-// records are gone, it stops the topic.
+// verify returns nil if Kafka still has all records that the lanes have read, and has deleted none
+// that they have yet to read. If records are gone, verify stops the topic.
 func (p *partition) verify(ctx context.Context, leader *kafka.Leader, workers []*worker) error {
 	aligned, err := interruptible(ctx, func() (alignment, error) { return align(leader, workers) })
 	if err != nil {
@@ -69,8 +71,9 @@ func (p *partition) verify(ctx context.Context, leader *kafka.Leader, workers []
 	return nil
 }
 
-// giveUp stops the topic because of the worker's position, unless that position or the origin is
-// outdated, as it is on a server that was frozen. It always returns an error.
+// giveUp stops the topic because of the worker's position. It does not stop the topic if the
+// worker's copy of the position or of the origin is outdated, as on a server that was frozen.
+// giveUp always returns an error.
 func (w *worker) giveUp(ctx context.Context, why string) error {
 	now, err := w.check(ctx)
 	if err != nil {
@@ -86,8 +89,8 @@ func (w *worker) giveUp(ctx context.Context, why string) error {
 // realign moves each lane that has read records which Kafka has lost, so that it goes on with the
 // first record that was written after the loss.
 func (p *partition) realign(ctx context.Context) error {
-	// The caller aligns the start. Here the start would hide the positions that an earlier attempt
-	// has moved before it.
+	// Ignore the partition's start, which the caller aligns. Otherwise positionOf would hide any
+	// position that an earlier attempt to resume has moved to before the start.
 	p.view.Starts = nil
 	workers, err := p.load(ctx)
 	if err != nil {
@@ -104,7 +107,7 @@ func (p *partition) realign(ctx context.Context) error {
 		if !isBroken {
 			continue
 		}
-		// If a server moves the lane first, the topic stops again.
+		// If another server moves the lane first, this commit does nothing, and the topic stops again.
 		if _, fail := p.Commit(ctx, w.name, w.stored, encode(w.at.realigned(m, aligned[m])), nil); fail != nil {
 			return fmt.Errorf("storing the position: %w", fail)
 		}
@@ -145,7 +148,7 @@ func (t *topic) resume(ctx context.Context) error {
 
 // restart prepares a partition for a resume, and returns its new start.
 func (t *topic) restart(ctx context.Context, v view, number int) (kafka.Mark, error) {
-	var start kafka.Mark // of a topic that was created again
+	var start kafka.Mark // stays zero if the topic was deleted and created again
 	if v.TopicID == v.id {
 		if err := newPartition(t, v, number, nil).realign(ctx); err != nil {
 			return start, err

@@ -19,24 +19,25 @@ import (
 // errOutdated ends the work on a partition, which then begins again from the stored positions.
 var errOutdated = errors.New("the stored position has changed")
 
-// queueBytes is the size from which a queue takes no further record.
+// queueBytes is the size at which a queue is full, and takes no further records.
 const queueBytes = 128 << 10
 
-// A queue has the records of a lane that have been fetched, and not finished.
+// A queue holds the records of a lane that have been fetched, but are not finished yet.
 type queue struct {
 	records []kafka.Record
 	bytes   int
 	filled  kafka.Mark // all records of the lane before this mark are finished or in the queue
 	stalled bool       // the lane waits to try again
-	stored  int64      // the next offset in its stored position
+	stored  int64      // Next of the lane's stored position
 
 	grown chan struct{} // has a token if records were added
 }
 
-// isRoomy reports whether the queue is worth a fetch.
+// isRoomy reports whether the queue has enough free room to justify a fetch.
 func (q *queue) isRoomy() bool { return q.bytes < queueBytes/2 }
 
-// A partition is one run of this server on a partition.
+// A partition holds the state of one call of [partition.run], in which this server consumes one
+// Kafka partition.
 type partition struct {
 	*topic
 	view   view
@@ -45,17 +46,19 @@ type partition struct {
 
 	mu     sync.Mutex
 	queues [laneCount]queue
-	shrunk chan struct{} // has a token if the next fetch may have changed
+	shrunk chan struct{} // signals that the result of nextFetch may have changed
 }
 
 func newPartition(t *topic, v view, number int, commit func(int, int64)) *partition {
 	return &partition{topic: t, view: v, number: number, commit: commit, shrunk: make(chan struct{}, 1)}
 }
 
-// run consumes the partition until ctx ends, a position is outdated, or Kafka elects a leader.
+// run consumes the partition until ctx ends, a position is outdated, or Kafka elects a new leader
+// for the partition.
 //
-// A run checks the stored positions against one leader, and only reads from that leader. So no lane
-// that has read a record which Kafka has lost ever gets a record that was written after the loss.
+// run checks the stored positions against the broker that leads the partition, and reads only from
+// that broker. So if Kafka has lost a record that a lane has read, the lane never gets a record
+// that was written after the loss.
 func (p *partition) run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -65,7 +68,8 @@ func (p *partition) run(ctx context.Context) error {
 	}
 	leader, err := interruptible(ctx, func() (*kafka.Leader, error) {
 		leader, err := p.kafka().Leader(p.Name, p.number)
-		context.AfterFunc(ctx, func() { _ = leader.Close() }) // it never fails, but waits for the last fetch
+		// Close never fails, but it waits for the last fetch.
+		context.AfterFunc(ctx, func() { _ = leader.Close() })
 		return leader, err
 	})
 	if err != nil {
@@ -95,8 +99,9 @@ func (p *partition) load(ctx context.Context) ([]*worker, error) {
 	if err := all.Wait(); err != nil {
 		return nil, fmt.Errorf("reading the position: %w", err)
 	}
-	// A position of another topic id counts as that of an older topic. That is only certain if the
-	// origin has not been replaced before the positions were read.
+	// A position with a different topic id than the origin is taken to belong to an older topic of the
+	// same name. That is only certain if the origin was still current when the positions were read, so
+	// read the origin again.
 	stored, err := p.Position(ctx, p.Name)
 	if err == nil && stored != p.view.stored {
 		err = errOutdated
@@ -135,9 +140,9 @@ func (p *partition) fetchAll(ctx context.Context, leader *kafka.Leader) error {
 
 // nextFetch returns the offset to fetch from, if a queue needs records.
 //
-// Lanes normally share their fetches, so those with room wait for one that is full at the same
-// offset. But they do not wait for a stalled lane. That falls behind, and later gets fetches
-// of its own, until it has caught up.
+// Lanes normally share their fetches, so lanes with room wait for a full lane at the same offset.
+// But they do not wait for a stalled lane. The stalled lane falls behind, and later gets fetches of
+// its own until it has caught up.
 func (p *partition) nextFetch() (from int64, wanted bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -195,8 +200,8 @@ func sizeOf(r kafka.Record) int {
 	return size
 }
 
-// peek returns the first records of a queue, at most limit, and the mark before which the lane has
-// no others.
+// peek returns up to limit records from the front of a queue. The lane has no other unfinished
+// records before the mark end.
 func (p *partition) peek(q *queue, limit int) (records []kafka.Record, end kafka.Mark) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -246,8 +251,8 @@ func (p *partition) setStored(q *queue, next int64) {
 	p.commitOffset()
 }
 
-// commitOffset tells Kafka the offset below which the data has seen all records. Nothing here reads
-// that offset: it is for the tools that show the lag.
+// commitOffset commits to the consumer group the offset below which all lanes have finished all
+// records. sfc never relies on that offset: it is only for the tools that show the lag.
 func (p *partition) commitOffset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 type status struct {
 	log                  *slog.Logger
 	tick                 time.Duration
-	failures, rejections rate.Sometimes // limit the log
+	failures, rejections rate.Sometimes // limit how often these are logged
 
 	records, deadLetters atomic.Int64 // since the server has started
 	stalled              atomic.Int64 // the number of lanes that wait to try again
@@ -60,10 +60,10 @@ func (s *status) setCounts(lag, kept *int64) {
 	s.lag, s.kept = lag, kept
 }
 
-// forget drops the counts, which no longer get updated.
+// forget clears the lag and the count of kept dead letters, because they are no longer updated.
 func (s *status) forget() { s.setCounts(nil, nil) }
 
-// countStalled notes that a lane has begun or has ceased to wait.
+// countStalled notes that a lane has begun to wait for a retry, or has stopped waiting.
 func (s *status) countStalled(begun bool) {
 	if begun {
 		s.stalled.Add(1)
@@ -97,7 +97,7 @@ func (s *status) describe(d *api.Topic) {
 	}
 }
 
-// gauge and counter describe a metric with the label topic, and further ones.
+// gauge and counter return the description of a metric with the label topic and the given labels.
 func gauge(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, append([]string{"topic"}, labels...), nil)
 }

@@ -19,25 +19,28 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// laneOf returns the lane of a key. No common producer chooses partitions by this hash. If one did,
-// the keys of a partition would share few lanes.
+// laneOf returns the lane of a key. It uses a hash that no common producer uses to choose
+// partitions. With the same hash, the keys of one partition would fall into only a few lanes.
 func laneOf(key []byte) int { return int(crc32.Checksum(key, castagnoli) % laneCount) }
 
-// laneName returns the key of a lane's entity. That of the topic's origin is the name of the topic.
+// laneName returns the key of a lane's entity. The entity with the topic's origin has the bare name
+// of the topic as its key.
 func laneName(topic string, partition, lane int) string {
 	return fmt.Sprintf("%s/%d/%d", topic, partition, lane)
 }
 
-// An origin says what the offsets of a topic mean, and where its consumption has begun.
+// An origin identifies the Kafka topic to which the lanes' offsets refer, and records where the
+// consumption of that topic has begun.
 type origin struct {
 	Version int    `json:"version"`
 	TopicID string `json:"topic"` // empty while the consumer waits for the topic to be created
-	// Starts has the mark of each partition below which records are left out. Partitions that
-	// were added later begin at 0.
+	// Starts has, for each partition, the mark below which records are skipped. Partitions that were
+	// added later begin at 0.
 	Starts  []kafka.Mark `json:"starts"`
 	Stopped string       `json:"stopped,omitempty"` // why no server may go on
-	// Resumes makes the origin after a resume differ from all earlier ones. Otherwise a delayed
-	// commit of the stop would find the origin that it expects, and stop the topic again.
+	// Resumes counts the resumes, so that the origin after a resume differs from all earlier origins.
+	// Otherwise a delayed commit that stops the topic would find the origin that it expects, and would
+	// stop the topic again.
 	Resumes int `json:"resumes,omitempty"`
 }
 
@@ -47,8 +50,8 @@ type position struct {
 	TopicID string `json:"topic"`
 	Epoch   int32  `json:"epoch"` // says which records the offsets mean; see [kafka.Mark]
 	Next    int64  `json:"next"`
-	// Rejected has the first records from Next on, if they are bad. They never run. All of them
-	// have the epoch of the position.
+	// Rejected lists the bad records that the lane has next, from Next on. These records never run.
+	// All of them have the epoch of the position.
 	Rejected []rejection `json:"rejected,omitempty"`
 }
 
@@ -58,8 +61,9 @@ type rejection struct {
 	Reason string `json:"reason"`
 }
 
-// Limits of rejections, in bytes. JSON takes at most six bytes for one, and twice that in the
-// arguments of a request, which have two positions. Those must fit into lane.PositionRoom.
+// Limits of rejections, in bytes. JSON needs at most six bytes to escape one byte, and twice that
+// in the arguments of a request. The arguments contain two positions, which must fit into
+// lane.PositionRoom.
 const (
 	maxReason   = 1000
 	maxRejected = 7 << 10 // in JSON
@@ -87,13 +91,14 @@ func decode(text string, v any) error {
 	return nil
 }
 
-// positionOf returns what the stored text of a lane means under the origin o.
+// positionOf decodes the stored position of a lane, and adjusts it to the origin o. A position of
+// another topic id, or one before the partition's start, becomes the start.
 func (o *origin) positionOf(partition int, stored string) (position, error) {
 	var p position
 	if err := decode(stored, &p); err != nil {
 		return p, err
 	}
-	if p.TopicID != o.TopicID { // the lane is new, or the topic is
+	if p.TopicID != o.TopicID { // the lane is new, or the topic was created again
 		p = position{}
 	}
 	if start := o.startOf(partition); p.Next < start.Offset {
@@ -111,7 +116,8 @@ func (o *origin) startOf(partition int) kafka.Mark {
 	return kafka.Mark{}
 }
 
-// marks returns where a lane reads on, and how far it has read with the rejected records.
+// marks returns two marks: where the lane continues, and how far it has read if its rejected
+// records count as read.
 func (p position) marks() [2]kafka.Mark {
 	read := p.Next
 	for _, r := range p.Rejected {
@@ -120,11 +126,12 @@ func (p position) marks() [2]kafka.Mark {
 	return [2]kafka.Mark{{Offset: p.Next, Epoch: p.Epoch}, {Offset: read, Epoch: p.Epoch}}
 }
 
-// realigned returns p after Kafka has lost records that the lane has read. broken is the first
-// mark of p that does not hold, and m is the mark before the first record written after the loss.
+// realigned returns p, adjusted for Kafka's loss of records that the lane has read. broken is the
+// first mark of p that no longer matches the partition, and m is the mark before the first record
+// that was written after the loss.
 //
-// The result has a later epoch than p, or else fewer rejections. So a delayed commit that expects
-// p does nothing.
+// The result has a later epoch than p, or else fewer rejections. So it always differs from p, and a
+// delayed commit that expects p does nothing.
 func (p position) realigned(broken, m kafka.Mark) position {
 	losesOnlyRejected := p.Next < m.Offset && m.Offset < broken.Offset
 	if !losesOnlyRejected {

@@ -1,4 +1,5 @@
-// This file keeps a server in the consumer group of a topic, while its origin holds.
+// This file keeps a server in the consumer group of a topic, as long as the topic's origin is
+// valid.
 
 package consumer
 
@@ -19,7 +20,7 @@ type topic struct {
 	*lane.Topic
 	c           *consumer
 	group       string
-	deadLetters string // the name of that topic
+	deadLetters string // the name of the dead-letter topic
 	status      *status
 	changed     chan struct{} // has a token if this server has changed the origin
 }
@@ -33,7 +34,7 @@ func newTopic(c *consumer, t *lane.Topic) *topic {
 
 func (t *topic) kafka() *kafka.Client { return t.c.client.Load() }
 
-// A view is what a server has read of a topic, in Kafka and in the data.
+// A view is what a server has read about a topic, from Kafka and from the entity with the origin.
 type view struct {
 	origin
 	stored     string // the origin as its entity has it
@@ -51,14 +52,16 @@ func (t *topic) look(ctx context.Context) (view, error) {
 	if err := decode(stored, &o); err != nil {
 		return view{}, err
 	}
-	// Kafka comes second. Otherwise an id from before a resume could stop the topic again.
+	// Ask Kafka after reading the origin. In the other order, a topic id from before a resume could be
+	// compared with the origin from after it, and would stop the topic again.
 	return interruptible(ctx, func() (view, error) {
 		id, partitions, err := t.kafka().Describe(t.Name)
 		return view{o, stored, hex.EncodeToString(id[:]), partitions}, err
 	})
 }
 
-// replace stores an origin in place of that of v. It does nothing if another server was first.
+// replace stores the origin to in place of v's origin. It does nothing if another server has
+// changed the origin first.
 func (t *topic) replace(ctx context.Context, v view, to origin) error {
 	to.Version = formatVersion
 	if _, fail := t.Commit(ctx, t.Name, v.stored, encode(to), nil); fail != nil {
@@ -70,7 +73,7 @@ func (t *topic) replace(ctx context.Context, v view, to origin) error {
 
 // run consumes the topic until ctx ends.
 func (t *topic) run(ctx context.Context) {
-	var joined view // under which the server is a member
+	var joined view // the view with which the server has joined the group
 	leave := func() {}
 	defer func() { leave() }()
 	defer t.status.forget()
@@ -97,7 +100,8 @@ func (t *topic) run(ctx context.Context) {
 	}
 }
 
-// check returns a view whose origin is stopped, or is that of the topic in Kafka.
+// check returns a view whose origin is stopped, or matches the topic in Kafka. If necessary, check
+// first stores an initial origin, or stops the topic.
 func (t *topic) check(ctx context.Context) (view, error) {
 	for {
 		v, err := t.look(ctx)
@@ -131,8 +135,9 @@ func withLeader[T any](ctx context.Context, t *topic, partition int, f func(*kaf
 	})
 }
 
-// await returns the error for a topic that does not exist. It also stores an origin without an id,
-// which says that all records of the topic will be newer than the consumer.
+// await returns the error for a topic that does not exist. If the topic is to be consumed from its
+// latest offset, await also stores an origin without a topic id. That origin says that the topic is
+// newer than the consumer, so none of its records must be skipped.
 func (t *topic) await(ctx context.Context, v view) error {
 	missing := fmt.Errorf("topic %q does not exist at %s: create it, or check its name in sfc.yaml", t.Name, t.c.Brokers)
 	if v.stored != "" || !t.Latest {
@@ -221,5 +226,6 @@ func (t *topic) measure(ctx context.Context) {
 		}
 		return &n
 	}
-	t.status.setCounts(count(t.Name), count(t.deadLetters)) // the group has no offset in the second
+	// The group has no offset in the dead-letter topic, so its lag there is the number of records.
+	t.status.setCounts(count(t.Name), count(t.deadLetters))
 }

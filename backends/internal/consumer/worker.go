@@ -28,9 +28,9 @@ type worker struct {
 	queue *queue
 
 	stored string   // the position as the entity has it
-	at     position // what that means
+	at     position // the decoded position; see origin.positionOf
 
-	limit   int        // of the records in the next batch
+	limit   int        // maximum number of records in the next batch
 	suspect int64      // the offset of a record that has failed in a batch, and so runs alone
 	failed  *rejection // of a record that has failed alone, and is not rejected yet
 }
@@ -49,7 +49,8 @@ func (w *worker) load(ctx context.Context) (err error) {
 	return err
 }
 
-// run works until ctx ends, or the lane has been moved back.
+// run runs the lane's records until ctx ends, or until the worker's position is outdated, for
+// example because the lane has been moved back.
 func (w *worker) run(ctx context.Context) error {
 	defer w.setStalled(w.queue, false)
 	// When ctx ends, the last batch may finish, and the lane stores how far it has read.
@@ -90,7 +91,8 @@ func (w *worker) run(ctx context.Context) error {
 			}
 		}
 	}
-	_, _ = w.step(grace, 0, true) // the next owner begins at whatever is stored
+	// A failure is harmless: the next owner of the lane begins at whichever position is stored.
+	_, _ = w.step(grace, 0, true)
 	return nil
 }
 
@@ -111,8 +113,9 @@ func (w *worker) hasMoved(ctx context.Context) bool {
 // step takes the lane one step further, with at most limit records. It reports whether there was
 // anything to do.
 //
-// A lane without records is moved too, if isDue is set. Otherwise its position would stay behind
-// for ever, and it would seem that the retention has deleted unread records.
+// If isDue is set, step also moves the position of a lane that has no records. Otherwise that
+// position would stay behind for ever, and Kafka's retention would seem to have deleted unread
+// records.
 func (w *worker) step(ctx context.Context, limit int, isDue bool) (busy bool, err error) {
 	records, end := w.peek(w.queue, limit)
 	if letters := w.rejectedAmong(records); len(letters) > 0 {
@@ -148,7 +151,8 @@ func (w *worker) step(ctx context.Context, limit int, isDue bool) (busy bool, er
 	return true, nil
 }
 
-// rejectedAmong returns the dead letters for the first records, as far as these are rejected.
+// rejectedAmong returns the dead letters for the longest prefix of records that the lane's position
+// has rejected.
 func (w *worker) rejectedAmong(records []kafka.Record) (letters []deadLetter) {
 	for _, r := range records {
 		i := slices.IndexFunc(w.at.Rejected, func(x rejection) bool { return x.Offset == r.Offset })
@@ -160,8 +164,9 @@ func (w *worker) rejectedAmong(records []kafka.Record) (letters []deadLetter) {
 	return letters
 }
 
-// plan returns the first of the given records that can run together, and the position after them.
-// That position rejects the bad records that follow. end is as for [partition.peek].
+// plan returns the prefix of records that can run as one batch, and the position after that batch.
+// The position rejects the bad records that directly follow the batch. end is the mark that
+// [partition.peek] has returned.
 func (w *worker) plan(records []kafka.Record, end kafka.Mark) (batch []lane.Record, to position, _ *sfc.Error) {
 	var rejected []rejection
 	room := min(w.Room(), maxBatchBytes)
@@ -195,14 +200,16 @@ func (w *worker) plan(records []kafka.Record, end kafka.Mark) (batch []lane.Reco
 	return batch, to, nil
 }
 
-// decode returns a record as its function receives it, or else the reason why it is bad, or else a
-// failure that may pass.
+// decode returns one of three things: the record as its function receives it, the reason why the
+// record is bad, or a temporary failure.
 func (w *worker) decode(r kafka.Record) (lane.Record, *rejection, *sfc.Error) {
 	if w.failed != nil && w.failed.Offset == r.Offset {
 		return lane.Record{}, w.failed, nil
 	}
 	about := sfc.Record{Topic: r.Topic, Partition: r.Partition, Offset: r.Offset, Key: r.Key}
-	if r.Time.UTC().Year() <= 9999 { // JSON has no later times, which a producer of microseconds writes
+	// JSON cannot encode later times. They occur if a producer writes microseconds in place of
+	// milliseconds.
+	if r.Time.UTC().Year() <= 9999 {
 		about.Time = r.Time.UTC()
 	}
 	for _, h := range r.Headers {
@@ -218,8 +225,9 @@ func (w *worker) decode(r kafka.Record) (lane.Record, *rejection, *sfc.Error) {
 // learn decides what to try after a batch of records has failed. It returns an error if the lane
 // must wait first.
 //
-// Only a record that fails alone is rejected. In a batch, it has seen the effects of records that
-// were rolled back with it, and has shared its limits with them.
+// A record is rejected only if it fails when it runs alone. A failure in a batch proves nothing:
+// the record has seen the effects of other records that were rolled back with it, and has shared
+// the request's limits with them.
 func (w *worker) learn(fail *sfc.Error, records []kafka.Record) error {
 	own, isOfRecord := lane.IsOfRecord(fail)
 	i, hasIndex := lanes.FailedAt(fail.Message)
@@ -239,8 +247,8 @@ func (w *worker) learn(fail *sfc.Error, records []kafka.Record) error {
 	return nil
 }
 
-// adopt takes over the stored position. Another server may have written it, or an earlier attempt
-// whose outcome was not known.
+// adopt takes over the stored position. That position may come from another server, or from an
+// earlier attempt of this worker whose outcome was unknown.
 func (w *worker) adopt(stored string) error {
 	var raw position
 	if err := decode(stored, &raw); err != nil {
