@@ -26,19 +26,20 @@ import (
 // A State is the state of a deployment. Each record of the control log is a JSON object with the version and one other field, whose
 // name is the record's key. A deployment without such records has no feed, and accepts all requests.
 type State struct {
-	Version int     `json:"version"`
-	First   int64   `json:"first"` // epoch of a feed that began with the deployment; the first record that sets it wins
+	Version int `json:"version"`
+	// First is the epoch of a feed that began with the deployment. The first record that sets it wins.
+	First   int64   `json:"first"`
 	Later   int64   `json:"epoch"` // epoch that has replaced it; Off if the feed is turned off
 	Final   bool    `json:"final"` // writes are refused
 	Restore Restore `json:"restore"`
 	Held    bool    `json:"held"`    // no process goes on
 	Rewound int64   `json:"rewound"` // the last epoch in which the engine was set back to a savepoint
-	Shards  int     `json:"shards"`  // of the mirror, or 0 for one; the first record that sets it wins
-	Shard           // the one with the number 0
+	Shards  int     `json:"shards"`  // number of mirror shards, 0 for one; the first record wins
+	Shard           // the state of shard 0
 
 	// Environment has the names of the settings of the gateway that has started last, separated by spaces.
 	Environment string `json:"environment v1"`
-	// Erasure changes with each erasure. It tells the gateways that do not read the feed.
+	// Erasure changes with each erasure, so that gateways that do not read the feed learn of erasures.
 	Erasure int64 `json:"erasure v1"`
 
 	others   map[int]Shard // the other shards, by their numbers
@@ -50,7 +51,7 @@ type State struct {
 // "shard 2 ", and those of shard 0 have no such prefix.
 type Shard struct {
 	Snapshot Snapshot `json:"snapshot"`
-	Leader   string   `json:"leader"` // the gateway that schedules the shard's processes; see leader.go
+	Leader   string   `json:"leader"` // the gateway that schedules the processes; see leader.go
 
 	tenure tenure
 	read   time.Time // when the fetch began that found no further record
@@ -69,7 +70,8 @@ func (s *State) Of(shard int) Shard {
 	return other
 }
 
-// Needed returns the offset of the first record in the feed that a shard other than the given one may need.
+// Needed returns the offset of the first record in the feed that a shard other than the given one
+// may need.
 func (s *State) Needed(except int) int64 {
 	needed := int64(math.MaxInt64)
 	for shard := range s.ShardCount() {
@@ -80,8 +82,9 @@ func (s *State) Needed(except int) int64 {
 	return needed
 }
 
-// The versions of the control log's format. Only a mirror with several shards has records of the
-// second one, which stop the servers of earlier releases from leading and from trimming the feed.
+// The versions of the control log's format. Only a mirror with several shards has records of
+// shardsVersion. Earlier releases refuse such records, which keeps their servers from becoming
+// leaders and from trimming the feed.
 const (
 	version       = 1
 	shardsVersion = 2
@@ -105,12 +108,14 @@ func (s *State) Epoch() int64 {
 type Snapshot struct {
 	Epoch    int64 `json:"epoch"`
 	Location       // empty if the only mirror is the original
-	Feed     int64 `json:"feed"`              // offset of the first record in the feed that the copy needs
-	Kept     int64 `json:"kept"`              // like Feed, for the previous copy too; earlier releases do not set it
-	Made     int64 `json:"made v1,omitempty"` // in seconds since 1970; earlier releases do not set it
+	Feed     int64 `json:"feed"` // offset of the first feed record that the copy needs
+	// Kept is like Feed, but also covers what the previous copy needs. Earlier releases do not set it.
+	Kept int64 `json:"kept"`
+	Made int64 `json:"made v1,omitempty"` // in Unix seconds; earlier releases do not set it
 
-	// IsLate says that the copy is of a folder that has begun at the end of the feed, in place of a
-	// lost one. It has a gap, and lacks all earlier requests. Earlier releases do not set it.
+	// IsLate says that the copy was made of a folder that replaced a lost folder, and began at the end
+	// of the feed. Such a copy has a gap, and lacks all earlier requests. Earlier releases do not set
+	// IsLate.
 	IsLate bool `json:"late v1,omitempty"`
 }
 
@@ -283,7 +288,8 @@ func (s *State) observe(r kafka.Record) bool {
 	}
 	shard := s.Of(number)
 	leader := shard.Leader
-	_ = json.Unmarshal(r.Value, &shard) // A State has the same fields.
+	// This cannot fail, because the same text was decoded into a State, which has the same fields.
+	_ = json.Unmarshal(r.Value, &shard)
 	shard.tenure.observe(field, leader, shard.Leader)
 	s.setShard(number, shard)
 	if r.Offset > max(s.next, 0) { // The missing records may have named other leaders.

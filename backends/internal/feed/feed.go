@@ -1,7 +1,7 @@
 // This file defines the logs of a deployment, and the records of its feed.
 
-// Package feed is what the engines and gateways of a deployment with Kafka share besides requests and answers. There are four kinds of logs.
-// All but the last have a single partition:
+// Package feed is what the engines and gateways of a deployment with Kafka share besides requests
+// and answers. There are four kinds of logs. All but the last have a single partition:
 //
 //	feed        the parts of decided transactions, which the engine writes (package txn) and mirrors read (package mirror)
 //	snapshots   copies of a shard of the mirror, from which new replicas start, so that the beginning of the feed can be deleted
@@ -50,8 +50,8 @@ func (n Names) SnapshotsOf(shard int) string {
 // Replies returns the name of the topic for replies. The first gateway that needs it creates it.
 func (n Names) Replies() string { return strings.TrimSuffix(n.Feed, "feed") + "replies" }
 
-// Create creates the topics that do not exist, but only those of the first shard.
-// The control topic is the last, because it says that there is a feed.
+// Create creates the topics that do not exist. Of the snapshot topics, it creates only that of
+// shard 0. The control topic comes last, because its existence says that there is a feed.
 func (n Names) Create(c *kafka.Client) error {
 	if err := errors.Join(c.CreateCompressed(n.Feed), c.CreateKept(1, n.Snapshots)); err != nil {
 		return err
@@ -59,8 +59,9 @@ func (n Names) Create(c *kafka.Client) error {
 	return c.CreateCompacted(1, n.Control)
 }
 
-// The first byte of a value in the feed is its kind. A new format needs a new kind. The key is the name of the part's address. A
-// record with an empty value is a barrier, and its key may have questions.
+// The first byte of a value in the feed is its kind. A new format needs a new kind. The key is the
+// name of the part's address. A record with an empty value is a barrier, and its key may have
+// questions.
 const (
 	kindPart     = 1 // an encoded [txn.Part], or the last chunk of one
 	kindMore     = 2 // a chunk of a part, which the next record with the same key continues

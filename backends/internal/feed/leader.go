@@ -26,7 +26,8 @@ type tenure struct {
 	abandoned bool      // the previous leader may not have resigned
 }
 
-// observe takes the next record of the shard, which has set a field, and has changed the leader from before to after.
+// observe updates t for the shard's next control record. The record has set the given field, and
+// before and after name the leader before and after the record.
 func (t *tenure) observe(field, before, after string) {
 	now := time.Now()
 	if field == keyLeader {

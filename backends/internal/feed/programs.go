@@ -45,8 +45,9 @@ func (s *State) Newest() Program {
 	return *s.programs[len(s.programs)-1]
 }
 
-// Follows reports whether a program is the newest one, or may have been compiled against the newest
-// one. The hash alone does not tell, because it leaves out the version.
+// Follows reports whether the program with the given hash and version is the newest deployed
+// program, or may have been compiled against it. The hash alone is not enough, because it does not
+// cover the version number.
 func (s *State) Follows(hash string, version int) bool {
 	newest := s.Newest()
 	isNewest := hash == newest.Hash && version == newest.Version

@@ -11,7 +11,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
-// The keys of barriers. A barrier has an empty value, so earlier releases pass over all of them.
+// The keys of barriers. A barrier has an empty value, so earlier releases skip it, whatever its
+// key.
 const (
 	questionsPrefix = "questions v1 " // followed by a JSON array of questions
 	cutKey          = "cut v1"
@@ -20,19 +21,21 @@ const (
 // A Question asks shards to carry out an operation at a barrier.
 type Question struct {
 	Asker  string `json:"asker"`
-	Number uint64 `json:"number"` // a retry has a new one
+	Number uint64 `json:"number"` // a retry gets a new number
 
-	// The other fields are zero if only the asker's own shards are meant, which know the rest.
+	// The other fields are zero if the question is only for the asker's own shards, which find the
+	// details in the asker's memory.
 
 	Operation string          `json:"operation,omitempty"`
 	Arguments json.RawMessage `json:"arguments,omitempty"`
 	Shards    []int           `json:"shards,omitempty"`
-	Replicas  map[int]string  `json:"replicas,omitempty"` // by shard: the only gateway that is meant
-	Hash      string          `json:"hash,omitempty"`     // of the only program that can answer
+	Replicas  map[int]string  `json:"replicas,omitempty"` // by shard: the only gateway that is asked
+	Hash      string          `json:"hash,omitempty"`     // if set, only this program may answer
 	Deadline  time.Time       `json:"deadline,omitzero"`  // after which nobody waits for a first reply
 }
 
-// Marshal is like [json.Marshal], but leaves embedded JSON as it is.
+// Marshal is like [json.Marshal], but does not escape HTML characters, so it leaves embedded JSON
+// as it is.
 func Marshal(v any) ([]byte, error) {
 	var text bytes.Buffer
 	e := json.NewEncoder(&text)
@@ -50,7 +53,8 @@ func AppendQuestions(l Log, list []Question) (int64, error) {
 	return l.Append(append([]byte(questionsPrefix), text...), []byte{})
 }
 
-// QuestionsIn returns what [AppendQuestions] has written in a record. It returns nil for other records.
+// QuestionsIn returns what [AppendQuestions] has written in a record. It returns nil for other
+// records.
 func QuestionsIn(r kafka.Record) (list []Question) {
 	text, ok := bytes.CutPrefix(r.Key, []byte(questionsPrefix))
 	if !ok || len(r.Value) > 0 || json.Unmarshal(text, &list) != nil {
@@ -59,7 +63,8 @@ func QuestionsIn(r kafka.Record) (list []Question) {
 	return list
 }
 
-// AppendCut appends a barrier at which all shards commit, so that their archives have a common state.
+// AppendCut appends a barrier at which all shards commit, so that their archives have a common
+// state.
 func AppendCut(l Log) error {
 	_, err := l.Append([]byte(cutKey), []byte{})
 	return err
@@ -68,8 +73,8 @@ func AppendCut(l Log) error {
 // IsCut reports whether [AppendCut] has written a record.
 func IsCut(r kafka.Record) bool { return len(r.Value) == 0 && string(r.Key) == cutKey }
 
-// A Reply is a record in the log of replies, whose key is the asker. Its value is a line of JSON,
-// followed by the Chunk.
+// A Reply is a record in the log of replies. The record's key is the name of the asker, and its
+// value is a line of JSON followed by Chunk.
 type Reply struct {
 	Version int    `json:"version"`
 	Number  uint64 `json:"number"` // of the question
@@ -81,7 +86,7 @@ type Reply struct {
 
 	Kind  ReplyKind  `json:"kind"`
 	Error *sfc.Error `json:"error,omitempty"`
-	Chunk []byte     `json:"-"` // of the result's JSON
+	Chunk []byte     `json:"-"` // a piece of the result's JSON
 }
 
 // A ReplyKind says what a reply means.
