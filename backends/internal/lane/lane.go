@@ -1,7 +1,7 @@
 // This file reads the position of a lane, and runs records in the transaction that moves it.
 
-// Package lane runs the records of topics on any executor. It does not link Kafka: package consumer
-// brings the records, and package lanes has generated the code that runs them.
+// Package lane runs the records of topics on any executor. It does not link a Kafka client: package
+// consumer fetches the records, and package lanes generates the code that runs them.
 package lane
 
 import (
@@ -45,7 +45,7 @@ type Source interface {
 type Consumer interface {
 	// Run consumes until ctx ends. When it returns, it uses the executor no more.
 	Run(ctx context.Context)
-	// Describe adds what the consumer knows of a topic to its name.
+	// Describe fills in what the consumer knows about the topic whose Name is set in the argument.
 	Describe(*api.Topic)
 	// Resume lets a stopped topic go on with the records that Kafka has.
 	Resume(ctx context.Context, topic string) error
@@ -64,11 +64,11 @@ type Topic struct {
 	takesRecord bool
 }
 
-// PositionRoom is the part of the limit on the arguments of a request that is left for the name of
-// the lane and two positions, in bytes.
+// PositionRoom is the number of bytes, out of the size limit for a request's arguments, that are
+// reserved for the name of the lane and two positions.
 const PositionRoom = 32 << 10
 
-// Topics returns the topics of a program. declared has them as the IR does.
+// Topics returns the topics of a program. declared has their declarations in the IR.
 func Topics(p *runner.Program, declared []*ir.Topic, exec execution.Executor, limits runner.Limits) ([]*Topic, error) {
 	const least = 2 * PositionRoom
 	var list []*Topic
@@ -81,7 +81,7 @@ func Topics(p *runner.Program, declared []*ir.Topic, exec execution.Executor, li
 		if consumer == nil || !consumer.Consumer || i < 0 {
 			return nil, fmt.Errorf("the program has no consumer for topic %q: compile it with the command sfc", d.Name)
 		}
-		const values = 3 // the index of that parameter
+		const values = 3 // index of the consumer's parameter with the records' values
 		args := consumer.New().Args()
 		list = append(list, &Topic{
 			Topic: *d, exec: exec, program: p, consumer: consumer, lanes: p.Types[i], codec: jsonvalue.For(p), limits: limits,
@@ -110,8 +110,9 @@ func (t *Topic) Position(ctx context.Context, lane string) (string, error) {
 	return state.Position, err
 }
 
-// Commit moves a lane from one position to another, and runs the records in the same transaction.
-// It returns the position that the lane has then. If that is not to, nothing has happened.
+// Commit moves a lane from the position from to the position to, and runs the records in the same
+// transaction. It returns the lane's position afterwards. If that differs from to, the transaction
+// has changed nothing.
 //
 // After a failure, the transaction may still commit, unless [IsOfRecord] or lanes.FailedAt says
 // that a record has failed.
@@ -137,9 +138,10 @@ func (t *Topic) Commit(ctx context.Context, lane, from, to string, records []Rec
 // IsOfRecord reports whether fail, the failure of a commit with one record, is the fault of that
 // record. If so, it also returns the error that a client of the function would have got.
 //
-// No engine refuses a request with one of these codes, unless its size is the reason. Engines do
-// use NotFound and InvalidArgument, for example during an upgrade, so the runner reports those of a
-// record as Panic.
+// IsOfRecord decides by the error code. An engine never refuses a request with one of the codes
+// that it accepts, unless the request is too large. Engines do use NotFound and InvalidArgument,
+// for example during an upgrade. So if a record causes one of these two errors, the runner reports
+// it as Panic, with the original code in the field Errors.
 func IsOfRecord(fail *sfc.Error) (*sfc.Error, bool) {
 	if !slices.Contains([]string{"Application", "Panic", "LimitExceeded", "Unimplemented"}, fail.Code) {
 		return fail, false

@@ -27,16 +27,19 @@ type Record struct {
 // Size returns the length of r in the arguments of a request, in bytes.
 func (r Record) Size() int { return len(r.value) + len(r.about) + 2 }
 
-// Room returns the greatest size of the records in a commit, in bytes.
+// Room returns the maximum total size of the records in one commit, in bytes.
 func (t *Topic) Room() int { return t.limits.Message - PositionRoom }
 
-// Decode checks that the function can receive a value, which is nil for a tombstone. An error is
-// the fault of the record, unless its code is Unavailable.
+// Decode converts a value to a Record, after checking that the topic's function can receive it. The
+// value is nil for a tombstone. An error is the fault of the record, unless its code is
+// Unavailable.
 func (t *Topic) Decode(value []byte, about sfc.Record) (Record, *sfc.Error) {
 	tooLong := func() *sfc.Error {
 		return execution.Errorf("LimitExceeded", "the record takes more than %d bytes as the arguments of %s: raise the limit message in sfc.yaml", t.Room(), t.Function)
 	}
-	const mostIgnored = 16 << 20 // bounds the work for a value of which the function takes little
+	// A value may exceed the limit if the function ignores most of its fields. mostIgnored bounds the
+	// work of decoding such a value.
+	const mostIgnored = 16 << 20
 	if len(value) > t.Room()+mostIgnored {
 		return Record{}, tooLong()
 	}
@@ -58,7 +61,8 @@ func (t *Topic) Decode(value []byte, about sfc.Record) (Record, *sfc.Error) {
 	if fail != nil {
 		return r, fail
 	}
-	// An engine refuses the next two kinds of arguments, and such a refusal is retried for ever.
+	// Reject arguments that cannot be encoded or are nested too deeply. An engine would refuse them,
+	// and the consumer would retry such a refusal for ever.
 	if _, err := t.program.EncodeFrame(frame); err != nil {
 		return r, execution.Errorf("InvalidArgument", "%s cannot receive the record: %v", t.Function, err)
 	}
@@ -79,7 +83,8 @@ func isTooDeep(value []byte) bool {
 
 // argument returns a Go value whose JSON is the function's first argument.
 func (t *Topic) argument(value []byte) (any, error) {
-	const registryMagic = 0 // begins the wire format of schema registries, before an id of 4 bytes
+	// In the wire format of schema registries, a value begins with this byte and a 4-byte id.
+	const registryMagic = 0
 	isPlain := !webhook.Unmarshals(t.value)
 	isBytes := isPlain && t.value.Kind() == reflect.Slice && t.value.Elem() == reflect.TypeFor[byte]()
 	isText := isPlain && t.value.Kind() == reflect.String && t.value != reflect.TypeFor[json.Number]()
@@ -147,5 +152,6 @@ func (t *Topic) frame(body []byte) (runner.Frame, *sfc.Error) {
 	return nil, execution.Errorf(code, "%s cannot receive the record: %v", t.Function, err)
 }
 
-// firstValue rewrites the place of an error in the arguments of a consumer with one record.
+// firstValue rewrites the path in a decoding error, so that it names the record's value and not the
+// first element of the consumer's list of values.
 var firstValue = strings.NewReplacer("values[0]", "value")
