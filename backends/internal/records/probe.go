@@ -10,10 +10,11 @@ import (
 // ProbeKind is the kind of a probe. Servers that do not know it answer with NotFound.
 const ProbeKind txn.Kind = "probe"
 
-// A Status is the response to a probe. It describes the process that runs the entities of the probe's partition.
+// A Status is the response to a probe. It describes the process that runs the entities of the
+// probe's partition.
 type Status struct {
 	Version string `json:"version"`          // of the program that it runs
-	Worker  string `json:"worker,omitempty"` // identifies the process; set if the numbers below are
+	Worker  string `json:"worker,omitempty"` // identifies the process; set if the counters are
 
 	Offset   int64 `json:"offset,omitempty"` // of the probe
 	Commits  int64 `json:"commits,omitempty"`
@@ -23,7 +24,7 @@ type Status struct {
 	Messages int64 `json:"messages,omitempty"` // sent through Kafka
 }
 
-// Status returns s, so that a status which never changes is its own reporter.
+// Status returns s, so that a constant Status can serve as a [Reporter].
 func (s Status) Status() Status { return s }
 
 // A Reporter returns the status of its process.
