@@ -14,7 +14,9 @@ var empties = []string{"\xf4", "\xf6", "\x00", "\xf9\x00\x00", "\x60", "\x40", "
 
 // isEmpty reports whether value, which version has encoded as a value of type t, is zero or has no elements. If in doubt, it returns false.
 func isEmpty(p *runner.Program, version *ir.Program, t *ir.Type, value []byte) (empty bool) {
-	if version.Strict { // an absent field has its initial value, so the loss of a stored 0 would show
+	// In a strict version, an absent field gets its initial value, which need not be zero. So even the
+	// loss of a stored 0 would be visible.
+	if version.Strict {
 		return false
 	}
 	err := p.Decode(value, func(d *runner.Dec) { empty = readEmpty(d, version, t) })
