@@ -44,7 +44,7 @@ type Folder interface {
 // Detached describes a folder that has left its log.
 type Detached struct {
 	Position    uint64 // of the newest request
-	Offset      int64  // in the log, of its last change of data or of a later record
+	Offset      int64  // log offset of the folder's last change of data, or of a later record
 	Held        bool   // whether processes are held
 	Unpublished int    // messages in the outbox
 }
@@ -78,11 +78,13 @@ type Upgrader interface {
 	Move(ctx context.Context, id uint64, dry bool) (api.Move, error)
 }
 
-// A Streamer is an executor whose data may be on other servers, so that it cannot copy it to a folder.
+// A Streamer is an executor whose data may be on other servers, so that it must stream its backups
+// instead of copying the data to a folder.
 type Streamer interface {
 	// StreamsBackups reports whether StreamBackup must take the place of [execution.Backuper].
 	StreamsBackups() bool
-	// StreamBackup calls send with a backup for a target, and may create the folder dir for that.
+	// StreamBackup calls send with a backup for the given target. It may create the folder dir for
+	// temporary files.
 	StreamBackup(ctx context.Context, dir, target string, send func(*backup.Joined)) error
 }
 
