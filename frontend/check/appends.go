@@ -4,7 +4,8 @@
 //	slices.Sort(lots)
 //	c.stock[drug] = lots
 //
-// If nothing can read the old slice in between, it does not matter whether the two share memory.
+// If nothing can read the old slice in between, it does not matter whether the old and the new
+// slice share memory.
 
 package check
 
@@ -17,7 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// noteAppendsThroughVariables adds such appends to b.grown.
+// noteAppendsThroughVariables adds to b.grown the appends whose result is first stored in a new
+// variable, and then assigned back to the original slice.
 func (c *Checker) noteAppendsThroughVariables(b *body) {
 	for n := range ast.Preorder(b.node) {
 		var list []ast.Stmt
@@ -40,14 +42,16 @@ func (c *Checker) noteAppendsThroughVariables(b *body) {
 	}
 }
 
-// mayRecover reports whether requests may call recover, also in a library. A panic may then skip
-// the assignment, and the request still commits the old slice.
+// mayRecover reports whether requests may call recover, directly or in a library. If so, a panic
+// may skip the assignment of an append's result, and the request still commits with the old slice.
 func (c *Checker) mayRecover() bool {
-	// Initialization may store functions, which requests can only get as func values.
+	// A function that only the initialization reaches may still run in a request, but only if the
+	// initialization stores it and a request then uses it as a func value.
 	runsStored := slices.ContainsFunc(c.reached, func(b *body) bool { return !b.init && b.getsFuncValue() })
 	for _, b := range c.reached {
 		isLibrary := b.pkg.Module != nil && b.pkg.Module.Path != source.SfcPath
-		isStandIn := !isLibrary && !c.Libraries.IsOwn(b.pkg) // those of package sync panic again
+		// Stand-ins do not count, because those for package sync panic again after they recover.
+		isStandIn := !isLibrary && !c.Libraries.IsOwn(b.pkg)
 		if b.init && !runsStored || isStandIn {
 			continue
 		}
@@ -60,7 +64,8 @@ func (c *Checker) mayRecover() bool {
 	return false
 }
 
-// getsFuncValue reports whether b may use a function that it neither names nor contains.
+// getsFuncValue reports whether b may use a func value that comes from elsewhere: from a variable,
+// field, element or result, and not from a function name or literal in b.
 func (b *body) getsFuncValue() bool {
 	for n := range ast.Preorder(b.node) {
 		var t types.Type
@@ -91,8 +96,8 @@ func soleAssignment(s ast.Stmt, op token.Token) (place, value ast.Expr) {
 	return ast.Unparen(set.Lhs[0]), ast.Unparen(set.Rhs[0])
 }
 
-// assignsBack reports whether the statements assign the variable result to the place old, before
-// any of them can read the old slice.
+// assignsBack reports whether the statements in following assign the variable result to the place
+// old, before any of the statements can read the old slice.
 func (c *Checker) assignsBack(b *body, result *ast.Ident, old ast.Expr, following []ast.Stmt) bool {
 	for _, s := range following {
 		place, value := soleAssignment(s, token.ASSIGN)
@@ -107,8 +112,10 @@ func (c *Checker) assignsBack(b *body, result *ast.Ident, old ast.Expr, followin
 	return false
 }
 
-// mayRevealOld reports whether s may read the place old of the receiver, change which place that
-// is, or skip the statements after it. s may use the result of the append, and its own variables.
+// mayRevealOld reports whether the statement s may read old, which is a place in the receiver. It
+// also returns true if s may change which place old denotes, or may skip the statements after s.
+// Uses of result, which holds the result of the append, and of the variables that s declares are
+// harmless.
 func (c *Checker) mayRevealOld(b *body, s ast.Stmt, result types.Object, old ast.Expr) (may bool) {
 	var operands []string // the variables in old, such as its keys
 	for n := range ast.Preorder(old) {
@@ -137,8 +144,9 @@ func (c *Checker) mayRevealOld(b *body, s ast.Stmt, result types.Object, old ast
 	return may
 }
 
-// mayReachState reports whether the object o, which may be nil, may lead to the state of the
-// receiver. That is so for the program's functions, and for variables with pointers.
+// mayReachState reports whether a use of the object o, which may be nil, may give access to the
+// state of the receiver. That is true for the program's functions, and for variables that may
+// contain pointers.
 func (c *Checker) mayReachState(o types.Object) bool {
 	switch o := o.(type) {
 	case *types.Var:

@@ -1,5 +1,6 @@
-// This file finds the functions that may take an entity by value, because they only read it. They
-// get no copy, but run in the entity; see own.go in package lower.
+// This file finds the functions that are allowed to take an entity by value, because they only read
+// it. Such a function gets no copy of the entity. Instead, it runs as a method of the entity; see
+// own.go in package lower.
 
 package check
 
@@ -13,7 +14,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// isEntityValue reports whether t is the name of an entity type, without a star.
+// isEntityValue reports whether t is an entity type itself, and not a pointer to one.
 func (c *Checker) isEntityValue(t types.Type) bool {
 	named, ok := t.(*types.Named)
 	return ok && c.Entities[named.Obj()] != nil
@@ -45,8 +46,9 @@ func (c *Checker) readsOnly(b *body, v types.Object) bool {
 	return reads
 }
 
-// isPassedByValue reports whether x is the argument for a parameter whose type is an entity type,
-// in a call of a declared function that is made at once. above holds the nodes around x.
+// isPassedByValue reports whether x is the argument for a parameter whose type is an entity type.
+// The call must be a call of a declared function, and not part of a go or defer statement. above
+// holds the nodes that enclose x.
 func (c *Checker) isPassedByValue(b *body, x ast.Expr, above []ast.Node) bool {
 	call, ok := parent(above).(*ast.CallExpr)
 	if !ok {

@@ -76,8 +76,10 @@ func (c *Checker) faceLeaves(m *types.Func) bool {
 	return slices.ContainsFunc(c.boxes, func(x box) bool { return c.RefTo(x.typ) != nil && types.Implements(x.typ, face) })
 }
 
-// checkCallbacks refuses methods that the gateway calls, if they reach another entity or use the
-// time or random numbers of a request. It suspects such methods of values in interfaces.
+// checkCallbacks refuses the methods that the gateway calls if they reach another entity, or use
+// the time or random numbers of a request. For the methods of values in interfaces, it only adds
+// such errors to c.Pending.Callbacks, because it is not yet known whether the library gets those
+// values.
 func (c *Checker) checkCallbacks() {
 	reported := map[*body]bool{}
 	for _, x := range c.surface.Values {
@@ -97,7 +99,7 @@ func (c *Checker) checkCallbacks() {
 	}
 	c.Pending.Callbacks = append(c.Pending.Callbacks, c.boxedFaults(c.usedByLibrary, reported)...)
 
-	// Any other value may get to the library inside of an argument, or to the server as an error.
+	// Any other value may reach the library as a part of an argument, or reach the server as an error.
 	indirectly := func(box) ir.HostUse { return ir.OnErrors | ir.OnValues | ir.OnTargets }
 	for _, fault := range c.boxedFaults(indirectly, reported) {
 		fault.AsWarning().Message += " (the compiler is not sure that the value gets there)"
@@ -105,8 +107,9 @@ func (c *Checker) checkCallbacks() {
 	}
 }
 
-// boxedFaults returns the faults of the methods that the library calls if it has the given uses for
-// the values in interfaces. It skips the methods in reported, and adds the others.
+// boxedFaults returns the errors about the methods that the library may call on values in
+// interfaces. uses tells how the library may use each value. boxedFaults skips the methods that are
+// in reported, and adds all other methods that it visits to reported.
 func (c *Checker) boxedFaults(uses func(box) ir.HostUse, reported map[*body]bool) (faults []pending.Callback) {
 	seen := map[typeUse]bool{}
 	for _, x := range c.boxes {
@@ -120,8 +123,9 @@ func (c *Checker) boxedFaults(uses func(box) ir.HostUse, reported map[*body]bool
 	return faults
 }
 
-// callbackFaults returns the reasons why the library or the gateway cannot call the method with the
-// body to. at is the place that lets them call it, such as a conversion to an interface.
+// callbackFaults returns the reasons why the library or the gateway cannot call the method whose
+// body is to. at is the place that exposes the method to them, such as a conversion to an
+// interface.
 func (c *Checker) callbackFaults(to *body, at ast.Node) (faults []pending.Callback) {
 	if leaves := c.bodyLeaves(to); leaves != nil {
 		faults = append(faults, c.leavingCallback(to.fn, leaves, at))
@@ -136,8 +140,8 @@ func (c *Checker) callbackFaults(to *body, at ast.Node) (faults []pending.Callba
 	return faults
 }
 
-// leavingCallback returns the fault of the method m, which reaches another entity at the node
-// leaves. at is as for callbackFaults.
+// leavingCallback returns the error for the method m, which reaches another entity at the node
+// leaves. at is the place that exposes m to the library or the gateway.
 func (c *Checker) leavingCallback(m *types.Func, leaves, at ast.Node) pending.Callback {
 	d := diag.New("SF1209", c.Position(source.Place(m)), "%s reaches another entity, but it is called by the library, or by what reads and writes JSON, which cannot be put aside meanwhile", c.nameOf(m)).
 		WithRelated(c.Position(leaves), "here it leaves").

@@ -117,7 +117,7 @@ func (c *Checker) Unsupported() (places []token.Pos) {
 		}
 	}
 	for _, x := range c.Pending.Callbacks {
-		if !x.Warning { // a warning must not change the form of a released program
+		if !x.Warning { // a warning must not change how a released program is compiled
 			places = append(places, x.Method)
 		}
 	}
@@ -158,13 +158,14 @@ type Checker struct {
 	waitingLocks    map[ast.Node]bool                      // see LocksAndWaits
 	code            *outside.Code
 	outsideCalls    []outsideCall            // in reached code
-	marked          []types.Object           // the functions with //sfc:outside that reached code names
+	marked          []types.Object           // the //sfc:outside functions that reached code names
 	around          map[*body][]types.Object // see testedAround
-	suspected       []*shown                 // findings that depend on what an interface holds; see Confirm
+	suspected       []*shown                 // findings that depend on dynamic types; see Confirm
 
-	// Pending is for the later passes of the compiler.
+	// Pending holds the work that is left to later passes of the compiler.
 	Pending pending.Work
-	// malformed says that an entity type has an error which would cause many more in function bodies.
+	// malformed says that an entity type has an error that would cause many follow-up errors in
+	// function bodies.
 	malformed bool
 
 	// Partial has the places of the outside calls that omit a value or write through an argument. If the code around one can run outside, it does.
@@ -174,12 +175,12 @@ type Checker struct {
 	real      *realTypes               // computed by expectedTypes
 
 	certain         *Checker // see certainWrites
-	trustsLibraries bool     // it is such a checker
-	trustsDecoders  bool     // the methods of decodedInput only read their receivers and their inputs
+	trustsLibraries bool     // this checker is a result of certainWrites
+	trustsDecoders  bool     // the methods of decodedInput only read their receiver and input
 
 	returnedTypes typeutil.Map           // that outside calls have added to boxes
 	implements    map[[2]types.Type]bool // results of types.Implements
-	decodable     map[shownType]bool     // types in which decoding JSON has no finding
+	decodable     map[shownType]bool     // the types into which JSON can be decoded without a finding
 
 	instances      map[*types.TypeParam][]instance       // type arguments, by type parameter
 	receiverParams map[*types.TypeParam]*types.TypeParam // from the type parameters of method receivers to those of their types

@@ -35,7 +35,8 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 				}
 				return gets(t)
 			}
-		} else if !slices.Contains(c.Outside, suspect.within.pkg.PkgPath) { // There, it would decide what runs outside.
+		} else if !slices.Contains(c.Outside, suspect.within.pkg.PkgPath) {
+			// In an outside package, the narrower search would change which code runs outside.
 			s.gets = c.boxedForForms(suspect.within)
 		}
 		placeOf := func(t types.Type) alias.Place { return given[typeName(t)] }
@@ -46,8 +47,9 @@ func (c *Checker) Confirm(r *alias.Report, typeName func(types.Type) string) dia
 	return c.Diags
 }
 
-// surestFinding runs a search, and returns its result. A value that a pure function may have stored
-// is only the result if there is no other. placeOf tells where a type gets into an interface.
+// surestFinding runs a search, and returns its result. A finding about a value that a pure function
+// may have stored is uncertain, so surestFinding returns it only if there is no other finding.
+// placeOf returns the place where a type is converted to an interface.
 func (c *Checker) surestFinding(search shown, placeOf func(types.Type) alias.Place) *shown {
 	s := new(search)
 	s.seen = map[shownType]bool{}
@@ -67,13 +69,15 @@ func (c *Checker) surestFinding(search shown, placeOf func(types.Type) alias.Pla
 	return s
 }
 
-// mayBeGiven reports whether an instance of t, which has type parameters, may be among the given types.
+// mayBeGiven reports whether an instance of t, which has type parameters, may be among the given
+// types.
 func mayBeGiven(t types.Type, given map[string]alias.Place) bool {
 	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
 	if !isNamed || n.TypeArgs().Len() == 0 {
 		return true
 	}
-	for name := range given { // //sfc:was may change the name of a generic type, so any instance counts
+	// //sfc:was may change the name of a generic type, so an instance of any generic type counts.
+	for name := range given {
 		if strings.Contains(name, "[") {
 			return true
 		}
@@ -81,8 +85,8 @@ func mayBeGiven(t types.Type, given map[string]alias.Place) bool {
 	return false
 }
 
-// mayBeLocalInstance reports whether t is declared in a generic function, and the type that an
-// instance of the function has in its place may be among the given types.
+// mayBeLocalInstance reports whether t is declared inside a generic function, and may be among the
+// given types. Each instance of the function has its own version of t, and any version counts.
 func mayBeLocalInstance(t types.Type, given map[string]alias.Place) bool {
 	n, isNamed := types.Unalias(source.Deref(t)).(*types.Named)
 	if !isNamed {

@@ -131,7 +131,8 @@ func almostDirective(comment string) string {
 	}
 	meant := near.Name(words[0], directiveNames)
 	switch {
-	case meant == "pure" && !strings.EqualFold(words[0], meant): // ordinary words such as "true" are near it
+	case meant == "pure" && !strings.EqualFold(words[0], meant):
+		// Ordinary words such as "true" are close to "pure", so only the exact word counts.
 	case (meant == "entity" || meant == "outside") && (len(words) == 1 || strings.Contains(words[1], "=")),
 		(meant == "copy" || meant == "internal" || meant == "index" || meant == "process" || meant == "rollback" || meant == "pure") && len(words) == 1,
 		meant == "was" && len(words) == 2, meant == "drop" && len(words) == 2, meant == "migrate" && len(words) == 3:

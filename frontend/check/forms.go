@@ -1,5 +1,5 @@
-// This file finds the types in the interface values of code that only the server calls, to read
-// and write JSON. The points-to analysis does not reach that code.
+// This file finds the dynamic types of the interface values in code that only the server calls,
+// when it reads and writes JSON. The points-to analysis does not reach that code.
 
 package check
 
@@ -10,9 +10,10 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// boxedForForms returns a function that reports whether b may get a value of a type in an
-// interface. Such a value is made by code that leads to b, or by what that code uses, unless it
-// comes in with the receiver of a method. In that case, and for processes, the result is nil.
+// boxedForForms returns a function that reports whether an interface value in b may hold a given
+// type. Such an interface value is created by a direct or indirect caller of b, or by code that
+// such a caller uses. The exception is a value that comes in with the receiver of a method. If that
+// can happen, or if a process may run b, the types are unknown and boxedForForms returns nil.
 func (c *Checker) boxedForForms(b *body) func(types.Type) bool {
 	makers := map[*body]bool{}
 	for _, caller := range c.reached {
@@ -26,7 +27,7 @@ func (c *Checker) boxedForForms(b *body) func(types.Type) bool {
 		}
 		c.addUsed(caller, makers)
 	}
-	readsBoxes := false // that the initialization has made
+	readsBoxes := false // whether the code may read interface values from the initialization
 	for v, init := range c.inits {
 		readsBoxes = readsBoxes || makers[init] && c.leadsToBoxes(v.Type())
 	}
@@ -37,8 +38,8 @@ func (c *Checker) boxedForForms(b *body) func(types.Type) bool {
 	}
 }
 
-// getsBoxes reports whether b is a method whose receiver may lead to interface values, or to which
-// package errors passes one.
+// getsBoxes reports whether b is a method that may receive interface values: either through its
+// receiver, or as an argument from package errors.
 func (c *Checker) getsBoxes(b *body) bool {
 	if b.fn == nil || b.fn.Signature().Recv() == nil {
 		return false
@@ -56,7 +57,8 @@ func (c *Checker) leadsToBoxes(t types.Type) bool {
 	}) != nil
 }
 
-// addUsed adds b to a set, with the functions and package variables that it leads to.
+// addUsed adds b to set, together with the functions and package variables that b uses directly or
+// indirectly.
 func (c *Checker) addUsed(b *body, set map[*body]bool) {
 	if b == nil || set[b] {
 		return

@@ -18,7 +18,7 @@ import (
 // An implicitArg stands for an argument that the source does not give directly. Findings about it
 // are warnings.
 type implicitArg struct {
-	ast.Expr // its position
+	ast.Expr // only supplies the position
 	typ      types.Type
 }
 
@@ -35,8 +35,9 @@ func (b *body) argType(arg ast.Expr) types.Type {
 	return b.info().TypeOf(arg)
 }
 
-// libraryUses is like [Checker.libraryCalls], but it also makes up a call for each library function
-// that b uses as a value. Each call has one expression for each argument, and none for the receiver.
+// libraryUses is like [Checker.libraryCalls], but it also synthesizes a call for each library
+// function that b uses as a value. Each call has one expression for each argument, and none for the
+// receiver.
 func (c *Checker) libraryUses(b *body, visit func(call *ast.CallExpr, fn *types.Func)) {
 	info := b.info()
 	isCalled := map[ast.Expr]bool{}
@@ -65,8 +66,8 @@ func (c *Checker) libraryUses(b *body, visit func(call *ast.CallExpr, fn *types.
 	}
 }
 
-// libraryFuncs returns obj if it is a library function. For a method of one of the program's
-// interfaces, it returns the library's methods that a call may run.
+// libraryFuncs returns obj if obj is a library function. If obj is a method of one of the program's
+// interfaces, libraryFuncs returns the library methods that a call of obj may run.
 func (c *Checker) libraryFuncs(obj types.Object) []*types.Func {
 	fn, ok := obj.(*types.Func)
 	if !ok {
@@ -104,8 +105,9 @@ func (b *body) withImplicitArgs(call *ast.CallExpr) *ast.CallExpr {
 	return &indirect
 }
 
-// withOwnArgs returns call, or a copy in which the results of an inner call are separate arguments,
-// and which lacks the receiver of a method expression.
+// withOwnArgs returns call with one expression for each argument, and copies call if it must be
+// changed. In f(g()), each result of g becomes a separate argument. In the call of a method
+// expression, such as T.M(x, y), the receiver x is dropped.
 func withOwnArgs(info *types.Info, call *ast.CallExpr) *ast.CallExpr {
 	if len(call.Args) == 1 {
 		if results, ok := info.TypeOf(call.Args[0]).(*types.Tuple); ok {
@@ -123,7 +125,8 @@ func withOwnArgs(info *types.Info, call *ast.CallExpr) *ast.CallExpr {
 	return call
 }
 
-// anyCall returns a call of fun of whose arguments only the types in sig are known.
+// anyCall returns a synthetic call of fun. Nothing is known about its arguments except for their
+// types, which come from sig.
 func anyCall(fun ast.Expr, sig *types.Signature) *ast.CallExpr {
 	call := &ast.CallExpr{Fun: fun, Lparen: fun.End(), Args: implicitArgs(fun, sig.Params()), Rparen: fun.End()}
 	if sig.Variadic() {

@@ -12,8 +12,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
-// checkIndexes refuses the directive at fields that no filter can name by a path such as
-// Terms.Rate, and at fields whose values have no order.
+// checkIndexes refuses //sfc:index on a field that no filter can name by a path such as Terms.Rate,
+// and on a field whose values have no order.
 func (c *Checker) checkIndexes() {
 	reached := map[*types.Var]bool{}
 	seen := map[*types.Struct]bool{}
@@ -50,7 +50,7 @@ func (c *Checker) checkIndexes() {
 	}
 }
 
-// checkIndex checks one marked field.
+// checkIndex checks one field that has //sfc:index.
 func (c *Checker) checkIndex(f *types.Var, tag jsontag.Tag, entity string) {
 	var why string
 	switch t := pointedTo(f.Type()); {
@@ -76,7 +76,8 @@ func hasIndexOrder(t types.Type) bool {
 	return isTime || hasMarshaler(t) && decimalsIn(t) == 1
 }
 
-// decimalsIn returns 1 for a decimal, and else the number of decimals that a struct embeds by value.
+// decimalsIn returns 1 if t is a decimal type. Otherwise it returns the number of decimals that the
+// struct t embeds by value.
 func decimalsIn(t types.Type) (n int) {
 	s, ok := t.Underlying().(*types.Struct)
 	if !ok || s.NumFields() == 0 {

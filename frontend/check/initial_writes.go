@@ -18,8 +18,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// reachWriters reaches the initializers of the module's unused variables that may write to a used
-// variable through a pointer, and records them in c.Pending.Writers.
+// reachWriters adds initializers of the module's unused variables to the reached code, if they may
+// write to a used variable through a pointer. It records these initializers in c.Pending.Writers.
 func (c *Checker) reachWriters() {
 	unused := slices.DeleteFunc(slices.Collect(maps.Keys(c.inits)), func(v *types.Var) bool {
 		module := c.inits[v].pkg.Module
@@ -43,8 +43,9 @@ func (c *Checker) reachWriters() {
 	}
 }
 
-// decideInitializer decides whether the program includes the initializer of v, because it may write
-// to a used variable through a pointer. If the write is not evident, it records v as a suspect.
+// decideInitializer reports whether the program includes the initializer of v, because the
+// initializer may write to a used variable through a pointer. If such a write is possible but not
+// evident from the source, decideInitializer records v in c.Pending.Suspects.
 func (c *Checker) decideInitializer(v *types.Var) bool {
 	b := c.inits[v]
 	isUsed := func(x ast.Expr) bool {
@@ -85,8 +86,9 @@ func (c *Checker) mayBeEntityCode(initializer types.Object) bool {
 	return c.code.Needs(initializer, c.IsPure) || !c.code.Needs(initializer, c.isRefusedAtStart)
 }
 
-// suspect records an initializer that may change a used variable, unless a directive says that it
-// only reads. It reports whether the program should try to include the initializer.
+// suspect records an initializer that may change a used variable in c.Pending.Suspects, unless
+// //sfc:copy says that the initializer only reads. It reports whether the program should try to
+// include the initializer.
 func (c *Checker) suspect(initializer types.Object) bool {
 	if c.Accepts(source.Place(initializer)) {
 		return false
@@ -95,7 +97,7 @@ func (c *Checker) suspect(initializer types.Object) bool {
 		v, _ := o.(*types.Var)
 		return c.Policy(o) != nil && !c.IsPure(o) || c.Inits.Setter(v) != nil
 	}
-	_, isChecked := initializer.(*types.Func) // all init functions are
+	_, isChecked := initializer.(*types.Func) // all init functions are checked anyway
 	mayCompile := (isChecked || c.mayBeEntityCode(initializer)) && !c.code.Needs(initializer, isOutside)
 	c.Pending.Suspects[initializer] = mayCompile && !slices.Contains(c.Settings.LeftOut, initializer)
 	return c.Pending.Suspects[initializer]
@@ -150,8 +152,8 @@ func (c *Checker) decideInit(init types.Object, v *types.Var) bool {
 	return c.suspect(init)
 }
 
-// writesTo reports whether the source of b, or of the code that it names, shows a write to the
-// memory of v.
+// writesTo reports whether the source of b, or of the code that b refers to, contains a write to
+// the memory of v.
 func (c *Checker) writesTo(v *types.Var, b *body) bool {
 	code := c.newOutsideCode()
 	code.read[v] = place{in: c.inits[v]}
@@ -160,8 +162,8 @@ func (c *Checker) writesTo(v *types.Var, b *body) bool {
 	return code.changed[v].in != nil
 }
 
-// eachDirectCall calls visit for the calls in code, except for those in function literals that are
-// not called on the spot.
+// eachDirectCall calls visit for each call in code. It skips the bodies of function literals,
+// unless a literal is called immediately.
 func eachDirectCall(code ast.Node, visit func(*ast.CallExpr)) {
 	ast.PreorderStack(code, nil, func(n ast.Node, above []ast.Node) bool {
 		switch n := n.(type) {

@@ -1,4 +1,4 @@
-// This file warns where the server's JSON of a type is not that of encoding/json.
+// This file warns about types whose JSON in the server differs from their JSON in encoding/json.
 
 package check
 
@@ -14,13 +14,15 @@ import (
 	"github.com/stateful-entities/sfc/internal/base/jsontag"
 )
 
-// A jsonWalk visits the types that the server converts in one direction.
+// A jsonWalk visits the types that the server either decodes from JSON or encodes as JSON.
 type jsonWalk struct {
 	*Checker
-	reads   bool // the server reads the values, and does not write them
-	isState bool // the JSON has unexported fields too
+	reads   bool // the server decodes the values; otherwise it encodes them
+	isState bool // the values are states, whose JSON includes unexported fields
 	seen    typeutil.Map
-	warned  map[types.Object]bool // of all walks; the instances of a generic type share their objects
+	// warned is shared by all walks. Its keys are objects, so that all instances of a generic type
+	// cause only one warning.
+	warned map[types.Object]bool
 }
 
 // checkJSONForms looks at the types that clients, webhooks and topics send or receive.
@@ -76,8 +78,9 @@ func (w *jsonWalk) visit(t types.Type) {
 	}
 }
 
-// looksInto reports whether the JSON of t consists of the parts of t. It warns if only a method
-// that the server does not call gives t a form of its own.
+// looksInto reports whether the JSON of t is built from the JSON of its fields or elements. It
+// warns if t customizes its JSON only with a method that the server does not call, such as
+// MarshalJSONTo.
 func (w *jsonWalk) looksInto(t *types.Named) bool {
 	if types.IsInterface(t) { // the JSON of an error is its message
 		return !hasMethod(t, "Error") && source.StandIn(t) == ""
@@ -121,14 +124,15 @@ func (w *jsonWalk) field(f *types.Var, tag jsontag.Tag) {
 	if tag.Has("embed") && canBeFlattened {
 		w.warn(f.Origin(), "ignores the option embed of field", "embed a struct without a field name, or give the type around the field the methods `MarshalJSON` and `UnmarshalJSON`")
 	}
-	// The server takes the quotes away before it calls the unmarshaler, and encoding/json does not.
+	// The server removes the quotes before it calls the unmarshaler, but encoding/json does not.
 	if tag.Has("string") && isBasic && w.reads && w.hasOwnForm(inner) && !hasMarshaler(inner) {
 		w.warn(f.Origin(), "applies the option string before the unmarshaler of field", "remove the option, and let the unmarshaler read the string")
 	}
 	w.visit(f.Type())
 }
 
-// warn reports what the server does with a type or field. The name of o ends that phrase.
+// warn reports that the server treats the type or field o differently from encoding/json. The
+// message begins with "the server", followed by what and the name of o.
 func (w *jsonWalk) warn(o types.Object, what, help string) {
 	if w.warned[o] {
 		return

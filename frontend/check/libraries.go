@@ -18,7 +18,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// unloadedPackages returns the result of [pending.Work.Unloaded].
+// unloadedPackages implements [pending.Work.Unloaded].
 func (c *Checker) unloadedPackages(skipped []string) (paths []string) {
 	add := func(o types.Object) {
 		if o != nil && c.foreign(o.Pkg()) && mayCompile(o) && !slices.Contains(paths, o.Pkg().Path()) {
@@ -53,15 +53,16 @@ func (c *Checker) unloadedPackages(skipped []string) (paths []string) {
 	return paths
 }
 
-// mayCompile reports whether the source of o could turn its refusal into entity code.
+// mayCompile reports whether o, which is refused as long as its package has no source, might be
+// accepted as entity code once the source is loaded.
 func mayCompile(o types.Object) bool {
 	_, isConstant := o.(*types.Const)
 	switch path := o.Pkg().Path(); {
-	case isConstant, strings.HasPrefix(path, "golang.org/x/sync/"): // it has stand-ins
+	case isConstant, strings.HasPrefix(path, "golang.org/x/sync/"): // x/sync has stand-ins
 		return false
 	case path == "io/ioutil":
 		return slices.Contains([]string{"Discard", "NopCloser", "ReadAll"}, o.Name())
-	case strings.HasPrefix(path, "google.golang.org/protobuf/"): // all else there is reflection
+	case strings.HasPrefix(path, "google.golang.org/protobuf/"): // the rest of it uses reflection
 		return strings.Contains(path, "/types/known/")
 	default:
 		return !isStandard(path)
@@ -77,14 +78,15 @@ func (c *Checker) isLibraryCode(b *body) bool {
 	return c.Libraries.IsFound(b.pkg.Types) || b.pkg.Module != nil && !pure.IsBelow(b.pkg.PkgPath, c.Outside)
 }
 
-// isPlainStruct reports whether o is a struct of the standard library that the program declares by
-// its fields, such as sql.NullString.
+// isPlainStruct reports whether o is a struct of the standard library that the program treats as a
+// plain set of fields, such as sql.NullString.
 func (c *Checker) isPlainStruct(o *types.TypeName) bool {
 	return c.Package[o.Pkg()] == nil && o.Exported() && c.Declares(o)
 }
 
-// entries returns a function that finds the ways from the user's code to a place in the reached
-// code of a library. It finds none for other places.
+// entries returns a function that takes a position in the reached code of a library, and returns
+// the calls and uses in the user's code that lead there. For any other position, the function
+// returns nothing.
 func (c *Checker) entries() func(diag.Position) []pure.Entry {
 	users, byFile := c.causesOfBodies(), map[string][]*body{}
 	for _, b := range c.reached {
@@ -107,12 +109,14 @@ func (c *Checker) entries() func(diag.Position) []pure.Entry {
 	}
 }
 
-// causesOfBodies returns for each reached body the code that is to blame for it: the code that names
-// it, that converts its receiver to an interface, or that has a variable which it initializes.
+// causesOfBodies maps each reached body to the code that causes it to be reached. That is the code
+// that refers to the body, the code that converts the body's receiver to an interface, or, for an
+// init function, the declarations of the variables that it initializes.
 func (c *Checker) causesOfBodies() map[*body][]*body {
 	users := c.usersOfBodies()
 	for _, b := range c.reached {
-		if i := slices.Index(users[b], b.from); b.boxed != nil { // any library may call err.Error()
+		if i := slices.Index(users[b], b.from); b.boxed != nil {
+			// Blame the conversion and not the call, since any library may call err.Error().
 			users[b][i] = b.boxed.in
 		}
 	}
@@ -129,7 +133,7 @@ func (c *Checker) causesOfBodies() map[*body][]*body {
 	return users
 }
 
-// entriesOf returns the ways from the user's code to the body of a library.
+// entriesOf returns the calls and uses in the user's code that lead to target, a body in a library.
 func (c *Checker) entriesOf(target *body, users map[*body][]*body) (list []pure.Entry) {
 	seen := map[*body]bool{nil: true}
 	for queue := []*body{target}; len(queue) > 0; queue = queue[1:] {
@@ -172,8 +176,9 @@ func entryOf(user, b *body) pure.Entry {
 }
 
 // canLink reports whether the library function fn, which may be nil, can be called like a pure
-// function. That holds for the libraries that are known to only compute. It also holds for methods
-// that print or encode a value, since the user has no call of them to wrap.
+// function instead of being compiled. That is true in the libraries that are known to only compute.
+// It is also true for methods that print or encode a value, because the user's code has no call of
+// such a method that the user could wrap in a pure function.
 func (c *Checker) canLink(fn *types.Func) bool {
 	if fn == nil || !fn.Exported() || !c.Settings.Linkable || c.Libraries.Linked[fn] {
 		return false
@@ -195,8 +200,9 @@ func (c *Checker) canLink(fn *types.Func) bool {
 	})
 }
 
-// checkMessages refuses the places in the values of clients where a Protobuf message would not have
-// Protobuf's JSON, or would hide other fields.
+// checkMessages checks the Protobuf messages in the values that clients send and receive. It
+// refuses a message in a place where it would not be encoded as Protobuf's JSON, or where it would
+// hide other fields.
 func (c *Checker) checkMessages() {
 	hasMessages := false
 	for _, v := range c.surface.Values {
@@ -229,7 +235,9 @@ func (c *Checker) checkMessageIn(variables ...*types.Var) {
 	}
 }
 
-// checkMessageTests refuses the tests for the JSON methods that only the compiler gives to messages.
+// checkMessageTests refuses type assertions that test for MarshalJSON or UnmarshalJSON. The
+// compiler adds these methods to Protobuf messages, so a message would pass a test that it fails in
+// plain Go.
 func (c *Checker) checkMessageTests() {
 	isMessage := func(x box) bool { return !x.library && pure.IsMessage(source.Deref(x.typ)) }
 	if !slices.ContainsFunc(c.boxes, isMessage) {
@@ -249,8 +257,9 @@ func (c *Checker) checkMessageTests() {
 	}
 }
 
-// lacksLibraryInits adds the init functions of libraries that the reached code needs to
-// c.missedInits, and reports whether there are any. The check is then repeated with them.
+// lacksLibraryInits reports whether the reached code needs init functions of libraries that are not
+// yet included, and adds these functions to c.missedInits. The check is then repeated with the
+// functions included.
 func (c *Checker) lacksLibraryInits() bool {
 	for init, changed := range c.Libraries.Inits {
 		canAdd := c.Settings.Allowed && c.Inits[init] != nil && !pure.IsProtobuf(c.Fset, init.Pos())

@@ -95,7 +95,8 @@ func (c *Checker) checkLibraryFunc(b *body, id *ast.Ident, fn *types.Func, above
 			row.Code, row.Why, row.Instead = "SF1302", "programs only have the fields of its type", pure.WayOut
 		}
 	}
-	if field := receiverField(b, above); field != nil && outside.IsOmitted(field) { // resp.Body.Close()
+	if field := receiverField(b, above); field != nil && outside.IsOmitted(field) {
+		// For example, resp.Body.Close().
 		row.Instead = omittedHelp
 	}
 	if !c.allowed(b, id, fn.Pkg(), "calls", c.nameOf(fn), row) {
@@ -209,8 +210,9 @@ func receiverField(b *body, above []ast.Node) *types.Var {
 	return v
 }
 
-// adviseClient adds help to d if the way to the I/O in b leads through a method of a type that is
-// no entity, because such a method cannot have //sfc:outside.
+// adviseClient adds help to d if the chain of calls to the I/O in b passes through a method of a
+// type that is not an entity type. Such a method cannot have //sfc:outside, so the user needs other
+// advice.
 func (c *Checker) adviseClient(d *diag.Diagnostic, b *body) {
 	for _, step := range c.steps(b) {
 		p := step.pkg
@@ -230,7 +232,8 @@ func (c *Checker) adviseClient(d *diag.Diagnostic, b *body) {
 	}
 }
 
-// omittedHelp is the help for the uses of a field that an http.Response loses in the program.
+// omittedHelp is the help text for a use of an http.Response field that is omitted when the
+// response enters the program.
 const omittedHelp = "read it in a function with //sfc:outside, and return data"
 
 func (c *Checker) checkLibraryVar(b *body, id *ast.Ident, v *types.Var, above []ast.Node) {

@@ -1,5 +1,6 @@
-// This file checks what gets into a slog.Value, if the program turns such values into text. A log
-// may show an address or the key of an entity, but a text that a request computes must be Go's.
+// This file checks the values that are put into a slog.Value, if the program converts any
+// slog.Value to text. A log may show an address or the key of an entity, but a text that a request
+// computes must be the same as in plain Go.
 
 package check
 
@@ -12,7 +13,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// checkLogValues warns of the values that b puts into a slog.Value, and that fmt could not print.
+// checkLogValues warns if b puts a value into a slog.Value that the program would not be allowed to
+// print with package fmt.
 func (c *Checker) checkLogValues(b *body) {
 	c.libraryUses(b, func(call *ast.CallExpr, fn *types.Func) {
 		wraps := slices.Contains([]string{"log/slog.Any", "log/slog.AnyValue", "log/slog.Group"}, fn.FullName())

@@ -331,7 +331,8 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 	}
 	input := decodedInput(fn)
 	for i, x := range args {
-		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name()) // into its arguments
+		// A library function with a name such as Read is assumed to fill its arguments.
+		reads := !c.trustsLibraries && !c.ours(fn.Pkg()) && readers.MatchString(fn.Name())
 		if c.trustsDecoders && input > 0 && (i == 0 || i == input) {
 			reads = false
 		}
@@ -343,8 +344,8 @@ func (c *Checker) writtenArgs(info *types.Info, call *ast.CallExpr) (written []a
 }
 
 // decodedInput returns the index of the argument that a method such as DecodeAll decodes, or 0 if
-// fn is no such method. The receiver has the index 0. Such a method gets a text and returns a value,
-// so unlike the Decode of a stream, it need not change its receiver.
+// fn is not such a method. The receiver has the index 0. Such a method takes a string or byte slice
+// and returns a value. So unlike the Decode method of a stream, it need not change its receiver.
 func decodedInput(fn *types.Func) int {
 	sig := fn.Signature()
 	returnsValue := sig.Results().Len() > 0 && !isError(sig.Results().At(0).Type())

@@ -55,7 +55,10 @@ func (c *Checker) OutsideTypes(o types.Object, sig *types.Signature) (boxed []ty
 		return append(boxed, c.boxedIn(c.Package[o.Pkg()])...), nil
 	}
 	inErrors := returns(isError) && slices.ContainsFunc(c.errorTypes(o), c.storesAny)
-	if inErrors || hasPart(types.NewTuple(crossing(sig)...), isAny) { // it may write there. Few functions do, so they must not turn methods into entity code
+	if inErrors || hasPart(types.NewTuple(crossing(sig)...), isAny) {
+		// The function may store values in these places of type any. Few functions do so, and the mere
+		// possibility must not turn methods into entity code. So only the types without methods are
+		// added.
 		for _, t := range c.boxedIn(c.Package[o.Pkg()]) {
 			if !c.hasMethods(t) {
 				boxed = append(boxed, t)
@@ -73,8 +76,8 @@ func (c *Checker) hasMethods(t types.Type) bool {
 	}) != nil
 }
 
-// hasTypeParam reports whether a type parameter occurs in t, if only as a type argument. It skips
-// the types in seen.
+// hasTypeParam reports whether a type parameter occurs anywhere in t, including in type arguments.
+// It skips the types in seen.
 func hasTypeParam(t types.Type, seen map[types.Type]bool) bool {
 	t = types.Unalias(t)
 	if seen[t] {
@@ -157,8 +160,9 @@ func (c *Checker) boxesIn(b *body, node ast.Node, above []ast.Node) []box {
 	return slices.DeleteFunc(c.boxes, func(x box) bool { return !x.toAny || x.library || x.panics })
 }
 
-// checkBoxedArguments refuses entities and functions that the arguments of an outside call convert to any. Those that get there in another
-// way stop the process. It returns the other conversions there.
+// checkBoxedArguments refuses entities and functions that the arguments of an outside call convert
+// to any. If such a value reaches the call in another way, it stops the process at run time.
+// checkBoxedArguments returns the conversions in the arguments that it accepts.
 func (c *Checker) checkBoxedArguments(o outsideCall, call *ast.CallExpr, above []ast.Node) (passed []box) {
 	var direct func(e ast.Expr, at ast.Node) bool
 	direct = func(e ast.Expr, at ast.Node) bool {

@@ -82,7 +82,8 @@ func isOpenKey(t types.Type) bool {
 	return types.IsInterface(t) || named && slices.ContainsFunc(source.TypeArgs(n), types.IsInterface)
 }
 
-// whyAnyLost is like whyLost, but replaces type parameters by each of their arguments.
+// whyAnyLost is like whyLost, but if key or value is a type parameter, it also tries each of the
+// corresponding type arguments.
 func (c *Checker) whyAnyLost(key, value types.Type) string {
 	for _, k := range c.withInstances(key) {
 		for _, v := range c.withInstances(value) {
@@ -94,7 +95,7 @@ func (c *Checker) whyAnyLost(key, value types.Type) string {
 	return ""
 }
 
-// withInstances returns t and, if that is a type parameter, the types that it stands for.
+// withInstances returns t and, if t is a type parameter, all the types that t is instantiated with.
 func (c *Checker) withInstances(t types.Type) []types.Type {
 	list := []types.Type{t}
 	for i := 0; i < len(list); i++ {

@@ -1,5 +1,5 @@
-// This file lets the errors of outside functions enter the program although some of their fields
-// are no data, such as the *http.Request in the error of an SDK.
+// This file lets the errors of outside functions enter the program even if some of their fields are
+// not data and so cannot be stored, such as the *http.Request in the error of an SDK.
 
 package check
 
@@ -19,7 +19,8 @@ type namedError struct {
 	call outsideCall
 }
 
-// namedErrors returns these types, each with the first such call.
+// namedErrors returns the error types that entity code names and that outside calls may return.
+// Each type comes with the first call that may return it.
 func (c *Checker) namedErrors() (list []namedError) {
 	if len(c.outsideCalls) == 0 {
 		return nil
@@ -54,8 +55,10 @@ func usedBy(info *types.Info, n ast.Node) types.Object {
 	return info.Uses[id]
 }
 
-// mayMake reports whether the outside function o may make an error of type t, which is one of
-// [Checker.errorTypes]. A marked function shares its packages with entity code and its errors.
+// mayMake reports whether the outside function o may create an error of type t, which is one of
+// [Checker.errorTypes]. A function with //sfc:outside shares its packages with entity code, so
+// those packages also declare the errors of entity code. A type of those packages therefore counts
+// only if the code of o refers to it.
 func (c *Checker) mayMake(o types.Object, t types.Type) bool {
 	name := source.Deref(t).(*types.Named).Obj()
 	if c.Policy(o) == nil || !c.Own(c.File(name.Pos())) {
@@ -64,8 +67,9 @@ func (c *Checker) mayMake(o types.Object, t types.Type) bool {
 	return c.code.Needs(o, func(used types.Object) bool { return used == name })
 }
 
-// storesAny reports whether the error type t has a field with the type any in it, and the program
-// may name t. Unlike [Checker.namedErrors], it does not need to know which code is reached.
+// storesAny reports whether the error type t has a field that contains the type any, and the
+// program may refer to t. Unlike [Checker.namedErrors], it does not need to know which code is
+// reached.
 func (c *Checker) storesAny(t types.Type) bool {
 	hasAny := func(f *types.Var) bool {
 		return c.directPart(f.Type(), func(t types.Type) (found, inside bool) {
@@ -89,8 +93,9 @@ func (c *Checker) storesAny(t types.Type) bool {
 	return false
 }
 
-// omitErrorFields omits the fields of named errors that are no data and that the program never
-// uses. It warns of those that it does use, and of those that an outside function would miss.
+// omitErrorFields omits the fields of named errors that are not data and that the program never
+// uses. It warns about such a field if the program does use the field, or if an outside function
+// that receives the error needs the field.
 func (c *Checker) omitErrorFields() {
 	for _, x := range c.namedErrors() {
 		bad, field := c.obstacleIn(x.typ, true, func(f *types.Var, bad types.Type) bool {
@@ -106,14 +111,15 @@ func (c *Checker) omitErrorFields() {
 	}
 }
 
-// omitErrorField reports whether the program can do without the part bad of a field f in the error
-// type t. If it can do without the whole field, that is omitted.
+// omitErrorField reports whether the program can do without a value of type bad, which is not data,
+// in the field f of the error type t. If the program can do without the whole field, omitErrorField
+// records the field as omitted.
 func (c *Checker) omitErrorField(t types.Type, f *types.Var, bad types.Type) bool {
 	why := "a value of type " + c.typeName(bad) + " is no data"
 	missing := func(o types.Object) bool { return o == f }
 	switch {
 	case !c.usesMember(t, missing):
-		// Earlier releases have stored such a field when it was nil, so it keeps its type.
+		// Earlier releases stored such a field when it was nil, so the field keeps its type.
 		c.omitted[f] = &omission{why: why, isData: isStoredAsNil(f.Type())}
 	case bad.String() == "net/http.Request" && !c.usesMember(t, isLostOfRequest):
 		missing = isLostOfRequest
@@ -132,7 +138,8 @@ func (c *Checker) omitErrorField(t types.Type, f *types.Var, bad types.Type) boo
 	return true
 }
 
-// isLostOfRequest reports whether o is a field or method of http.Request that a stored one lacks.
+// isLostOfRequest reports whether o is a field or method of http.Request that is not available once
+// the request has been stored.
 func isLostOfRequest(o types.Object) bool {
 	isStored := slices.Contains([]string{"Method", "URL", "Host", "Proto"}, o.Name())
 	if isStored || o.Pkg().Path() != "net/http" {
@@ -143,7 +150,8 @@ func isLostOfRequest(o types.Object) bool {
 	return member == o
 }
 
-// isStoredAsNil reports whether the zero value of t has an encoding, whatever t refers to.
+// isStoredAsNil reports whether the zero value of t is nil, and so can be encoded whatever type t
+// refers to.
 func isStoredAsNil(t types.Type) bool {
 	switch types.Unalias(t).(type) {
 	case *types.Pointer, *types.Slice, *types.Map:
@@ -152,8 +160,9 @@ func isStoredAsNil(t types.Type) bool {
 	return source.IsCode(t) || types.IsInterface(t)
 }
 
-// usesMember reports whether entity code, or a method of the error type t that it can call through
-// an interface, depends on a field or method for which is holds.
+// usesMember reports whether the program depends on a field or method that satisfies the predicate
+// is. It searches entity code, and the methods of the error type t that entity code can call
+// through an interface.
 func (c *Checker) usesMember(t types.Type, is func(types.Object) bool) (uses bool) {
 	for _, b := range c.reached {
 		eachFieldUse(b, func(_ ast.Node, used ...*types.Var) {

@@ -205,8 +205,9 @@ func (c *Checker) checkNetworkErrors(b *body, o types.Object) {
 	}
 }
 
-// checkLibraryErrors warns of tests for an error type of the standard library, which the error of an outside call may lose. A test is meant for
-// such an error if it follows the call, or if entity code gets no error from the package of the type.
+// checkLibraryErrors warns about tests for an error type of the standard library, because the error
+// of an outside call may lose that type. A test is taken to be meant for such an error if it
+// follows the call, or if entity code gets no error from the package of the type.
 func (c *Checker) checkLibraryErrors() {
 	follows, anyUsed := map[ast.Node]bool{}, false
 	inData := map[*body]bool{} // the callers that get errors inside of other values
@@ -217,7 +218,8 @@ func (c *Checker) checkLibraryErrors() {
 		if v, used := x.errorVariable(); used {
 			anyUsed = true
 			finals := c.finalsOf(x)
-			c.eachTest(x, v, func(_ *body, test outside.ErrorTest) { // checkErrorsArrive reports the errors that do not even arrive
+			// Tests for errors that never arrive are left to checkErrorsArrive.
+			c.eachTest(x, v, func(_ *body, test outside.ErrorTest) {
 				follows[test.At] = follows[test.At] || c.isBounded(x.callee) || c.neverArrives(x, finals, test) == ""
 			})
 		}

@@ -39,7 +39,8 @@ func (c *Checker) declaredStruct(t types.Type) *types.Struct {
 	if !named || !c.ours(n.Obj().Pkg()) || c.LibraryBase(t) != nil || slices.Contains(library.Compiled, n.Obj().Pkg().Path()) {
 		return nil
 	}
-	if c.Libraries.IsFound(n.Obj().Pkg()) { // without its fields that are no data, a handle would be useless
+	if c.Libraries.IsFound(n.Obj().Pkg()) {
+		// Such a library type may be a handle, which is useless without its non-data fields.
 		return nil
 	}
 	s, _ := t.Underlying().(*types.Struct)
@@ -60,7 +61,8 @@ func (c *Checker) obstacleIn(t types.Type, result bool, omit func(f *types.Var, 
 	return c.obstacleFor(nil, t, result, omit)
 }
 
-// obstacleFor is like obstacleIn for a value of the given function, which may be nil.
+// obstacleFor is like obstacleIn for an argument or result of callee, which may be nil. If callee
+// is a pure function, more types count as data.
 func (c *Checker) obstacleFor(callee types.Object, t types.Type, result bool, omit func(f *types.Var, bad types.Type) bool) (bad types.Type, field *types.Var) {
 	noData := c.noData(result)
 	if c.IsPure(callee) {

@@ -20,7 +20,7 @@ type outsideCall struct {
 	in       *body
 	at       ast.Expr     // the call, or the value
 	up       ast.Node     // the node around it
-	boxed    []box        // that its arguments convert to any
+	boxed    []box        // the conversions to any in its arguments
 	returned []types.Type // that its results may have in interfaces
 }
 
@@ -83,8 +83,10 @@ func (c *Checker) checkErrorsArrive() {
 	}
 }
 
-// neverArrives returns the name of what a test asks for, if the test makes nothing final, and none
-// of the final errors of the call x can match it. Otherwise it returns "".
+// neverArrives checks whether test can never match the error of the call x. That is so if the test
+// does not itself make an error final, and none of the call's final errors can match the test. In
+// that case neverArrives returns the name of the error or type that the test looks for. Otherwise
+// it returns "".
 func (c *Checker) neverArrives(x outsideCall, finals []types.Object, test outside.ErrorTest) string {
 	face := test.Interface()
 	implements := func(final types.Object) bool {
@@ -104,7 +106,7 @@ func (c *Checker) neverArrives(x outsideCall, finals []types.Object, test outsid
 	return ""
 }
 
-// hasContext reports whether x is a call with a context that can end.
+// hasContext reports whether the call x is passed a context that can be canceled or expire.
 func (x outsideCall) hasContext() bool {
 	call, isCall := x.at.(*ast.CallExpr)
 	return isCall && passesContext(x.in.info(), call)
@@ -118,7 +120,8 @@ func (c *Checker) declarationOf(o types.Object) types.Object {
 	return o
 }
 
-// finalsOf returns the error variables and types that can complete the call x.
+// finalsOf returns the final errors of the call x: the error variables and types that end the call
+// instead of causing a retry.
 func (c *Checker) finalsOf(x outsideCall) []types.Object {
 	return append(c.finalNames(x.callee), c.code.MayReturn(c.declarationOf(x.callee), c.testedAround(x.in))...)
 }

@@ -58,8 +58,9 @@ func (c *Checker) checkNoEntities(o types.Object) {
 	}
 }
 
-// checkHiddenTypes refuses tests for unexported types that the program may pass to the marked function o in an interface, if a server
-// lacks their real types.
+// checkHiddenTypes checks the function o, which has //sfc:outside. It refuses the tests in o for an
+// unexported type that the program may pass to o in an interface, if the server lacks the real
+// type; see outside_real.go.
 func (c *Checker) checkHiddenTypes(o types.Object) {
 	params := o.Type().(*types.Signature).Params()
 	takesAny, takesError := hasPart(params, isAny), hasPart(params, isError)

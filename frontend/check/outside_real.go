@@ -1,13 +1,15 @@
-// This file decides which values in interfaces have their real type in an outside function.
+// This file decides which values in interfaces have their real type in an outside function. The
+// real type is the type that the user's source declares, as opposed to a generated substitute.
 //
-// A server finds such a type by its name in the executable. But Go's linker removes unused types,
-// and the methods of types that no linked code converts to an interface. To call such a method
-// would be fatal. So the server also links the plain Go of the functions in which entity code makes
-// these conversions, the anchors. For
+// A server finds a real type by its name in the executable. But Go's linker removes unused types,
+// and the methods of types that no linked code converts to an interface. Calling a removed method
+// would crash the server. So the server also links the plain Go versions of the functions in which
+// entity code makes these conversions. These functions are called anchors. For
 //
 //	func Run() { publish(orderPlaced{1}) }
 //
-// the anchor is Run. Nothing calls it, but it keeps orderPlaced as complete as it is in plain Go.
+// the anchor is Run. Nothing calls the plain Go version of Run, but it makes the linker keep
+// orderPlaced with all the methods that the type has in plain Go.
 
 package check
 
@@ -26,7 +28,7 @@ import (
 type realTypes struct {
 	*Checker
 	linked    map[*types.Package]bool // the packages that the server imports, also indirectly
-	namesakes map[string]int          // the number of their types with each qualified name
+	namesakes map[string]int          // the number of types in linked with each qualified name
 	types     map[string]bool         // by qualified name
 	anchors   map[string]bool         // by symbol
 	users     map[*body][]*body       // the reached code that names each function or variable
@@ -41,7 +43,8 @@ func (c *Checker) noteRealTypes(p *ir.Program) {
 	p.Anchors = slices.Sorted(maps.Keys(r.anchors))
 }
 
-// expectedTypes returns the real types before the IR says which packages the server imports.
+// expectedTypes predicts the real types. It is for the checks that run before the IR exists, when
+// it is not yet certain which packages the server imports.
 func (c *Checker) expectedTypes() *realTypes {
 	if c.real == nil {
 		c.real = c.findRealTypes(func(p *types.Package) bool {
@@ -124,8 +127,9 @@ func (r *realTypes) link(p *types.Package) {
 	}
 }
 
-// add adds the named types of which t is composed, and reports whether there are any. converted
-// says that linked code converts t to an interface. Otherwise only types without methods are safe.
+// add adds the named types of which t is composed to r.types, and reports whether any of them
+// qualified. converted says that linked code converts t to an interface. Without such a conversion
+// the linker may remove methods, so add then accepts only types without methods.
 func (r *realTypes) add(t types.Type, converted bool) (added bool) {
 	source.FindPart(t, func(t types.Type) (found, inside bool) {
 		n, isNamed := t.(*types.Named)
@@ -144,7 +148,7 @@ func (r *realTypes) add(t types.Type, converted bool) (added bool) {
 
 // fitsRealType reports whether the program's values of type t can be copied to the real type.
 func (r *realTypes) fitsRealType(t *types.Named) bool {
-	var callee types.Object // the one that takes the most types
+	var callee types.Object // a pure function if there is one, since those accept the most types
 	if i := slices.IndexFunc(r.marked, r.IsPure); i >= 0 {
 		callee = r.marked[i]
 	}
@@ -166,8 +170,9 @@ func (r *realTypes) needsMethods(t types.Type) bool {
 }
 
 // anchorsOf returns the symbols of the functions that make the linker keep the code of b, and
-// reports whether it is kept. An init function is always kept, so it needs no symbol. Generic code
-// needs all its users, because each may make another instance.
+// reports whether the linker keeps that code. An init function is always kept, so it needs no
+// symbol. For generic code, all its users are anchors, because each user may instantiate it
+// differently.
 func (r *realTypes) anchorsOf(b *body) (symbols []string, kept bool) {
 	seen := map[*body]bool{nil: true}
 	for queue := []*body{b}; len(queue) > 0; queue = queue[1:] {
@@ -187,7 +192,7 @@ func (r *realTypes) anchorsOf(b *body) (symbols []string, kept bool) {
 	return symbols, kept
 }
 
-// canAnchor reports whether b is a function that has one symbol in the server.
+// canAnchor reports whether b can be an anchor: a function with exactly one symbol in the server.
 func (r *realTypes) canAnchor(b *body) bool {
 	if b.fn == nil || !r.linked[b.pkg.Types] || !b.pkg.Module.Main {
 		return false
@@ -197,7 +202,7 @@ func (r *realTypes) canAnchor(b *body) bool {
 	return !isGeneric && b.node.(*ast.FuncDecl).Body != nil
 }
 
-// usersOfBodies returns the value of realTypes.users.
+// usersOfBodies maps each function and variable to the reached code that refers to it.
 func (c *Checker) usersOfBodies() map[*body][]*body {
 	users := map[*body][]*body{}
 	for _, user := range c.reached {

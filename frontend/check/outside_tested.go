@@ -1,4 +1,4 @@
-// This file finds the tests that the error of an outside call reaches.
+// This file finds the tests, such as calls of errors.Is, that examine the error of an outside call.
 
 package check
 
@@ -13,8 +13,9 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// testedAround returns the errors that are tested for in b, in its callers, and in the code that
-// these name. The result only serves for warnings: the call graph decides which errors are final.
+// testedAround returns the errors that are tested for in b, in the callers of b, and in the code
+// that b and its callers refer to. The result is only used for warnings. Which errors are final is
+// decided later, from the call graph.
 func (c *Checker) testedAround(b *body) []types.Object {
 	if c.around == nil {
 		c.around = map[*body][]types.Object{}
@@ -27,7 +28,8 @@ func (c *Checker) testedAround(b *body) []types.Object {
 	return c.around[b]
 }
 
-// addTestedBelow adds the errors that root and the code below it test for to c.around.
+// addTestedBelow collects the errors that root and the code reachable from root test for, and adds
+// them to the entries of all that code in c.around.
 func (c *Checker) addTestedBelow(root *body) {
 	below, seen := []*body{root}, map[*body]bool{root: true}
 	add := func(b *body) {
@@ -61,9 +63,10 @@ func (c *Checker) addTestedBelow(root *body) {
 	}
 }
 
-// eachTest calls visit for each test of the call's error, which the variable v holds up to the next
-// assignment to v. That includes the tests in the helpers that get the error, and in the callers
-// of a helper that returns no other error.
+// eachTest calls visit for each test of the error that the call x returns. The variable v holds
+// that error until the next assignment to v. eachTest also follows the error into the helpers that
+// receive it. If the function that contains x returns no other error, eachTest follows the error
+// into the callers of that function too.
 func (c *Checker) eachTest(x outsideCall, v types.Object, visit func(in *body, test outside.ErrorTest)) {
 	seen := map[types.Object]bool{}
 	var follow func(x outsideCall, v types.Object)
@@ -83,8 +86,8 @@ func (c *Checker) eachTest(x outsideCall, v types.Object, visit func(in *body, t
 	follow(x, v)
 }
 
-// returnsOnly reports whether b returns an error for which isResult is true, perhaps wrapped, and
-// otherwise only nil and errors without a cause.
+// returnsOnly reports whether b returns an error for which isResult is true, possibly wrapped, and
+// apart from that returns only nil or new errors that wrap nothing.
 func returnsOnly(b *body, isResult func(ast.Expr) bool) (returns bool) {
 	for n := range ast.Preorder(b.node) {
 		end, ok := n.(*ast.ReturnStmt)
@@ -104,7 +107,9 @@ func returnsOnly(b *body, isResult func(ast.Expr) bool) (returns bool) {
 	return returns
 }
 
-// causesOf returns the errors that err wraps if it is nil or a new error, and otherwise err itself.
+// causesOf returns the errors that the expression err passes on. For nil there are none. For a call
+// of fmt.Errorf or errors.New, they are the errors among the arguments. For any other expression,
+// the result is err itself.
 func causesOf(info *types.Info, err ast.Expr) []ast.Expr {
 	if info.Types[err].IsNil() {
 		return nil
@@ -120,7 +125,8 @@ func causesOf(info *types.Info, err ast.Expr) []ast.Expr {
 	return []ast.Expr{err}
 }
 
-// directCalls returns the calls of a helper in reached code, as if it were an outside function.
+// directCalls returns the calls of helper in reached code. It describes them as if helper were an
+// outside function.
 func (c *Checker) directCalls(helper *types.Func) (list []outsideCall) {
 	for _, b := range c.reached {
 		if !slices.ContainsFunc(b.calls, func(u use) bool { return u.fn == helper }) {
@@ -157,8 +163,8 @@ func (x outsideCall) errorUses(v types.Object) func(ast.Expr) bool {
 	}
 }
 
-// eachTestIn is like eachTest for the expressions in b for which isResult is true. seen has the
-// parameters that it has followed.
+// eachTestIn is like eachTest for the expressions in b for which isResult is true. seen holds the
+// parameters of helpers into which the error has already been followed.
 func (c *Checker) eachTestIn(b *body, isResult func(ast.Expr) bool, seen map[types.Object]bool, visit func(*body, outside.ErrorTest)) {
 	for n := range ast.Preorder(b.node) {
 		for _, test := range outside.ErrorTests(b.info(), n) {
@@ -190,8 +196,9 @@ func (c *Checker) eachTestIn(b *body, isResult func(ast.Expr) bool, seen map[typ
 	}
 }
 
-// testsOutside returns the tests for errors of other packages that a call makes, if its callee is
-// an outside function like `func IsGone(error) bool`. Such tests make nothing final.
+// testsOutside handles a call of an outside function like `func IsGone(error) bool`. It returns the
+// tests that the function makes for the errors of other packages. Such a test does not make an
+// error final.
 func (c *Checker) testsOutside(call *ast.CallExpr, callee *types.Func) (tests []outside.ErrorTest) {
 	isOutside := slices.ContainsFunc(c.outsideCalls, func(x outsideCall) bool { return x.at == call })
 	if !isOutside || callee == nil || callee.Signature().Results().String() != "(bool)" {

@@ -89,7 +89,7 @@ type printing struct {
 	param  int    // index of the parameter that is looked into
 
 	selects map[string]bool // for a template: the result of [Checker.selected]
-	shownAt ast.Node        // if call only makes a slog.Value: a call that turns such a value into text
+	shownAt ast.Node        // if call only makes a slog.Value: a call that turns one into text
 
 	// If call is one of a function that passes on its arguments (forwarder.go), these are the call of the library, its body, and
 	// the calls that have been checked instead.
@@ -170,7 +170,8 @@ func (p *printing) argument(a ast.Expr, verb rune) {
 	}
 }
 
-// hasShownName reports whether the text of %T is known for t, or for each instance of a type parameter.
+// hasShownName reports whether the text that %T prints for t is known. If t is a type parameter,
+// the text must be known for each of its type arguments.
 func (p *printing) hasShownName(t types.Type, seen map[*types.TypeParam]bool) bool {
 	param, isOpen := t.(*types.TypeParam)
 	if !isOpen {
@@ -252,12 +253,13 @@ type shownType struct {
 // A shown searches one argument of a library call for something that the call must not show. It stops at the first finding.
 type shown struct {
 	*printing
-	// renames accepts the types whose names the runner can supply for %T. Until the forms are
-	// decided, such a type is an obstacle: it makes the method of a client run outside.
+	// renames makes the search accept the types whose names the runner can supply for %T. It is not
+	// set until the compiler has decided which code runs outside. Until then, printing such a type
+	// counts as unsupported, which makes a method of a client run outside.
 	renames bool
 
-	// addressable says that the value in hand is behind a pointer or in a slice. Only then does
-	// encoding/json call its methods that have a pointer receiver.
+	// addressable says that the current value is behind a pointer or in a slice. Only then does
+	// encoding/json call the value's methods that have a pointer receiver.
 	addressable bool
 
 	verb      rune
@@ -333,8 +335,9 @@ func (s *shown) showsName(t types.Type, path string) bool {
 	return false
 }
 
-// runnerKnowsName reports whether runner.Program.Names has the exact name of t. For packages with the
-// same name, the IR only tells that name by the folder.
+// runnerKnowsName reports whether runner.Program.Names has the exact name of t. If several packages
+// have the same name, the IR reveals the name of t's package only through the last element of its
+// import path, so the two must match.
 func (c *Checker) runnerKnowsName(t *types.Named) bool {
 	own := t.Obj().Pkg()
 	isNamesake := func(p *packages.Package) bool { return p.Types != own && p.Name == own.Name() }
@@ -509,7 +512,8 @@ func (s *shown) dynamic(face *types.Interface, depth int, path string) {
 			continue
 		}
 		mayBePointer := source.IsPtr(x.typ) || parametric(x.typ)
-		if s.decodes() && depth > 0 && !mayBePointer { // package json replaces it, unseen
+		if s.decodes() && depth > 0 && !mayBePointer {
+			// Package json replaces such a value without looking at it.
 			continue
 		}
 		if s.look(x.typ, depth, path); s.found() {

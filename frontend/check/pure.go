@@ -1,5 +1,6 @@
-// This file checks the functions with the directive //sfc:pure. Their values pass through the same
-// code as those of outside functions, so the rules of outside*.go apply to them too.
+// This file checks the functions with the directive //sfc:pure. Their arguments and results pass
+// through the same code as those of outside functions, so the rules in outside*.go apply to pure
+// functions too.
 
 package check
 
@@ -20,8 +21,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/compile/diag"
 )
 
-// checkPure refuses what the pure function o evidently does beyond computing. It does not look
-// into other modules.
+// checkPure refuses the effects that are evident in the source of the pure function o, which must
+// only compute. It does not look into other modules.
 func (c *Checker) checkPure(o types.Object) {
 	declared := c.Funcs[o.(*types.Func)].Decl
 	if _, isOutside := source.Directive("outside", declared.Doc); isOutside {
@@ -49,7 +50,8 @@ func (c *Checker) checkPure(o types.Object) {
 	c.checkTestedErrors(o)
 }
 
-// checkPureRecover refuses a pure function that is written to be deferred, and to stop a panic.
+// checkPureRecover refuses a pure function that calls recover directly. Such a function is meant to
+// be deferred, but it cannot see the panics of entity code.
 func (c *Checker) checkPureRecover(o types.Object) {
 	b := c.bodies[o.(*types.Func)]
 	ast.Inspect(b.node, func(n ast.Node) bool {
@@ -68,8 +70,9 @@ func (c *Checker) refusePure(o types.Object, at ast.Node, does string) *diag.Dia
 		WithRelated(c.Position(source.Place(o)), "it has //sfc:pure, so it must only compute")
 }
 
-// checkTestedErrors warns if the pure function o tests an error that it gets for one of a library.
-// The program may lack that error, and then only passes on its text.
+// checkTestedErrors warns if the pure function o receives an error, and tests it against an error
+// of a library. The program may lack that library error. In that case only the text of the error is
+// passed on, and the test fails.
 func (c *Checker) checkTestedErrors(o types.Object) {
 	c.eachErrorCode(o, map[types.Object]bool{}, func(info *types.Info, n ast.Node, _ []ast.Node) {
 		for _, test := range outside.ErrorTests(info, n) {
@@ -112,8 +115,9 @@ func (c *Checker) appendsTo(o types.Object, param *types.Var) bool {
 	return false
 }
 
-// eachRunPart calls visit for the code of the module that a call of fn evidently runs: the
-// functions that it names, and those that the variables which it names are declared with.
+// eachRunPart calls visit for the code in the module that a call of fn evidently runs. That code
+// consists of fn, the functions that it refers to, and the func values in the initializers of the
+// variables that it refers to, and so on recursively.
 func (c *Checker) eachRunPart(fn types.Object, visit func(*types.Info, ast.Node)) {
 	seen := map[*body]bool{nil: true}
 	var use func(types.Object)
@@ -144,7 +148,8 @@ func (c *Checker) eachRunPart(fn types.Object, visit func(*types.Info, ast.Node)
 	use(fn)
 }
 
-// eachFuncValue calls visit for the functions and literals that the initializer b does not call.
+// eachFuncValue calls visit for the functions and function literals that the initializer b uses as
+// values, without calling them.
 func eachFuncValue(b *body, visit func(*types.Info, ast.Node)) {
 	called := map[ast.Node]bool{}
 	ast.Inspect(b.node, func(n ast.Node) bool {
@@ -169,7 +174,9 @@ func eachFuncValue(b *body, visit func(*types.Info, ast.Node)) {
 	})
 }
 
-// certainWrites returns a checker whose method writtenArgs does not guess at other modules.
+// certainWrites returns a checker whose method writtenArgs reports only known writes. That checker
+// does not assume that a function of another module writes to its arguments merely because of the
+// function's name.
 func (c *Checker) certainWrites() *Checker {
 	if c.certain == nil {
 		c.certain = &Checker{Program: c.Program, filled: map[types.Object]map[int]bool{}, trustsLibraries: true}
@@ -209,7 +216,8 @@ func (c *Checker) mayWrite(o types.Object) (writes bool) {
 	return writes
 }
 
-// calleeMayWrite is the part of mayWrite for the callees that eachRunPart does not enter.
+// calleeMayWrite reports whether a call of callee may write to memory. It serves mayWrite, and
+// returns false for the module's own functions, whose bodies eachRunPart visits.
 func (c *Checker) calleeMayWrite(callee types.Object) bool {
 	switch fn := callee.(type) {
 	case *types.Builtin:
@@ -227,8 +235,8 @@ func (c *Checker) calleeMayWrite(callee types.Object) bool {
 // ignoredTag matches a tag that tells a library to skip its field.
 var ignoredTag = regexp.MustCompile(`:"-"`)
 
-// checkPlaceholders warns if a library may see the placeholder that the pure call x gets for a
-// reference to an entity.
+// checkPlaceholders warns if the pure call x passes a reference to an entity that a library may
+// look at. A pure function receives only an empty placeholder for such a reference.
 func (c *Checker) checkPlaceholders(x outsideCall) {
 	var passed []types.Type
 	for v := range x.signature().Params().Variables() {
@@ -274,8 +282,8 @@ func (c *Checker) visibleReference(t types.Type, seen map[types.Type]bool) (foun
 	return found
 }
 
-// handsToLibrary returns an argument with which the pure function o may give a reference to code
-// of another module, or nil.
+// handsToLibrary returns an argument in the code of the pure function o that may pass a reference
+// to an entity to another module. It returns nil if there is no such argument.
 func (c *Checker) handsToLibrary(o types.Object) (found ast.Node) {
 	mayHoldReference := func(t types.Type) bool {
 		isOpen := func(t types.Type) bool { return types.IsInterface(t) && !isError(t) }
@@ -299,8 +307,8 @@ func (c *Checker) handsToLibrary(o types.Object) (found ast.Node) {
 	return found
 }
 
-// noPureData is like noData for a pure function, which also takes references to entities, and the
-// program's interfaces.
+// noPureData is like noData for a pure function. In addition to data, a pure function accepts
+// references to entities, and the interfaces that the program declares.
 func (c *Checker) noPureData(result bool) func(types.Type) (found, inside bool) {
 	return func(t types.Type) (found, inside bool) {
 		if c.RefTo(t) != nil || c.isOwnInterface(t) {
@@ -317,7 +325,7 @@ func (c *Checker) isOwnInterface(t types.Type) bool {
 }
 
 // variantsIn returns the data types that implement the interfaces in the signature of the pure
-// function o, and that the package of o or of the interface declares.
+// function o. It only considers the types declared in the package of o or of the interface.
 func (c *Checker) variantsIn(o types.Object, sig *types.Signature) (variants []types.Type) {
 	seen := map[types.Type]bool{}
 	var look func(types.Type) (found, inside bool)
@@ -341,7 +349,8 @@ func (c *Checker) variantsIn(o types.Object, sig *types.Signature) (variants []t
 	return variants
 }
 
-// implementers returns the types of the packages that implement face, and the pointers that do.
+// implementers returns the types declared in the given packages that implement face, and the
+// pointers to declared types that implement face.
 func implementers(face types.Type, packages ...*types.Package) (list []types.Type) {
 	for _, p := range slices.Compact(packages) {
 		for _, name := range p.Scope().Names() {

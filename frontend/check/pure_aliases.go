@@ -1,5 +1,5 @@
-// This file follows the memory of package variables through the locals and results of pure functions.
-// It ignores the order of statements, so its findings are warnings.
+// This file tracks the memory of package variables through the local variables and results of pure
+// functions. It ignores the order of statements, so its findings are only warnings.
 
 package check
 
@@ -12,7 +12,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// followVariables finds the aliases of package variables in the pure function o, and their writes.
+// followVariables finds the aliases of package variables in the pure function o, and the writes
+// through these aliases.
 func (c *Checker) followVariables(o types.Object) *outsideCode {
 	code := c.newOutsideCode()
 	code.isPure = true
@@ -34,7 +35,8 @@ func (c *Checker) followVariables(o types.Object) *outsideCode {
 }
 
 // checkAliasedWrites warns if the pure function o may write to a package variable through another
-// variable or a result. once has the code that counts as initialization.
+// variable or through the result of a call. It ignores writes in once, the code that runs through a
+// sync.Once and so counts as initialization.
 func (c *Checker) checkAliasedWrites(o types.Object, used []*types.Var, once []ast.Node) {
 	changed := c.followVariables(o).changed
 	for _, v := range used {
@@ -52,7 +54,8 @@ func liesIn(n ast.Node, code []ast.Node) bool {
 }
 
 // returnedVariables returns the memory of package variables that the pure function o may return, or
-// store in its arguments. The caller gets a copy, so a write there would be lost.
+// store in its arguments. The caller gets a copy of that memory, so a write by the caller would not
+// reach the variable.
 func (c *Checker) returnedVariables(o types.Object) (list []pure.Memory) {
 	code, sig := c.followVariables(o), o.Type().(*types.Signature)
 	views := slices.Clone(code.aliases[o])
@@ -84,8 +87,8 @@ func (c *Checker) returnedVariables(o types.Object) (list []pure.Memory) {
 	return list
 }
 
-// iterated returns the aliases in the elements of an iterator such as maps.Values(m), or nil if fn
-// makes none.
+// iterated returns the aliases in the elements of an iterator such as maps.Values(m). It returns
+// nil if fn does not create such an iterator.
 func (o *outsideCode) iterated(info *types.Info, fn *types.Func, call *ast.CallExpr) []view {
 	iterators := []string{"maps.All", "maps.Keys", "maps.Values", "slices.All", "slices.Backward", "slices.Values"}
 	if !o.isPure || !slices.Contains(iterators, fn.FullName()) {

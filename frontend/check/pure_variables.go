@@ -1,5 +1,6 @@
-// This file checks the package variables of pure functions. Each child process has its own instance
-// of them, so they must have the same values everywhere, and keep them.
+// This file checks the package variables that pure functions use. Each child process has its own
+// copy of these variables. So each variable must get the same value in every process, and must not
+// change afterwards.
 
 package check
 
@@ -81,8 +82,9 @@ func (c *Checker) runOnce(o types.Object) (code []ast.Node) {
 	return code
 }
 
-// checkIndirectEffects warns of the effects that the pure function o may depend on through the
-// initializers of its variables, or through interfaces. An error at the same place takes precedence.
+// checkIndirectEffects warns about the effects that the pure function o may depend on through the
+// initializers of its variables, or through interfaces. It skips the places for which an error has
+// already been reported.
 func (c *Checker) checkIndirectEffects(o types.Object) {
 	c.code.Inspect(o, func(info *types.Info, n ast.Node) {
 		id, _ := n.(*ast.Ident)
@@ -96,7 +98,8 @@ func (c *Checker) checkIndirectEffects(o types.Object) {
 }
 
 // checkEarlyCall warns if the initialization makes the pure call x before it has set one of the
-// variables that the function uses. The function's own packages are initialized in full by then.
+// variables that the function uses. The function's own copies of the packages are fully initialized
+// by then, so unlike in plain Go it would see the later value.
 func (c *Checker) checkEarlyCall(x outsideCall, used []*types.Var) {
 	for _, p := range c.Packages[slices.Index(c.Packages, x.in.pkg):] {
 		for _, init := range c.initsOf(p.Types) {
@@ -127,7 +130,8 @@ func (c *Checker) initsOf(p *types.Package) (list []types.Object) {
 }
 
 // checkComparedResults warns where entity code compares pointers that the pure function o may take
-// from the variable v. Each call returns a new copy, unless both sides have v and can name it.
+// from the variable v. Each call returns a new copy of what they point to, unless v is exported and
+// entity code uses it too.
 func (c *Checker) checkComparedResults(o types.Object, v *types.Var) {
 	isReturned := func(t types.Type) bool {
 		same := func(part types.Type) bool { return types.Identical(part, t) }
@@ -140,8 +144,8 @@ func (c *Checker) checkComparedResults(o types.Object, v *types.Var) {
 }
 
 // checkComparedElements warns where entity code compares pointers into a slice that the pure
-// function o may take from a package variable, by itself or as an argument. The result is a copy,
-// so that no caller can write to the variable.
+// function o may take from a package variable, either directly or through an argument. The
+// function's result is a copy of the slice, so that no caller can write to the variable.
 func (c *Checker) checkComparedElements(o types.Object, used []*types.Var) {
 	sig := o.Type().(*types.Signature)
 	if !hasPart(sig.Results(), isSliceType) {
@@ -171,7 +175,9 @@ func isSliceType(t types.Type) bool {
 	return ok
 }
 
-// warnOfComparisons warns of the comparisons of pointers whose type o may return from a variable.
+// warnOfComparisons warns about each comparison of pointers whose type satisfies isReturned, that
+// is, of pointers that o may have copied from a package variable. variable describes that package
+// variable in the message.
 func (c *Checker) warnOfComparisons(o types.Object, variable string, isReturned func(types.Type) bool) {
 	for _, b := range c.reached {
 		for n := range ast.Preorder(b.node) {
@@ -205,7 +211,7 @@ func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(
 			if address, ok := ast.Unparen(x).(*ast.UnaryExpr); ok {
 				x = address.X
 			}
-			if v := rootOf(info, x); c.inits[v] != nil { // os.Stderr is the log
+			if v := rootOf(info, x); c.inits[v] != nil { // excludes os.Stderr, which is the log
 				visit(v, call)
 			}
 		}
@@ -218,7 +224,8 @@ func (c *Checker) eachVariableWrite(info *types.Info, code ast.Node, visit func(
 	})
 }
 
-// writtenOperands is like writtenArgs, and adds a receiver whose address the call takes.
+// writtenOperands is like writtenArgs, but also returns the receiver if the call takes its address
+// implicitly and writes to it.
 func (c *Checker) writtenOperands(info *types.Info, call *ast.CallExpr) []ast.Expr {
 	written, fn := c.certainWrites().writtenArgs(info, call), typeutil.StaticCallee(info, call)
 	if fn == nil {

@@ -11,8 +11,9 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
-// isOnlyReferredTo reports whether the type name is a type argument in the node up, for a function
-// that only has pointers to it. It assumes that for the type parameters in seen.
+// isOnlyReferredTo reports whether the type name is a type argument, in the node up, of a function
+// that uses the type only through pointers. To end recursion, it assumes that the type parameters
+// in seen are used only through pointers.
 func (c *Checker) isOnlyReferredTo(info *types.Info, name, up ast.Node, seen ...*types.TypeParam) bool {
 	var fun ast.Expr
 	var arguments []ast.Expr

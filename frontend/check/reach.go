@@ -242,7 +242,7 @@ func (c *Checker) callees(b *body) iter.Seq2[*body, bool] {
 	}
 }
 
-// boxedTypes returns the result of [pending.Work.Boxed].
+// boxedTypes implements [pending.Work.Boxed].
 func (c *Checker) boxedTypes() (list []types.Type) {
 	var seen typeutil.Map
 	for _, x := range c.boxes {
@@ -251,7 +251,8 @@ func (c *Checker) boxedTypes() (list []types.Type) {
 			continue
 		}
 		isDeclared := c.ours(n.Obj().Pkg()) && n.Obj().Parent() == n.Obj().Pkg().Scope()
-		isGeneric := x.in != nil && x.in.fn != nil && n.TypeArgs().Len() > 0 && // its arguments may be local types
+		// In a generic function, the type arguments of n may be types that the function declares.
+		isGeneric := x.in != nil && x.in.fn != nil && n.TypeArgs().Len() > 0 &&
 			x.in.fn.Signature().TypeParams().Len()+x.in.fn.Signature().RecvTypeParams().Len() > 0
 		if isDeclared && !isGeneric && seen.At(x.typ) == nil {
 			seen.Set(x.typ, true)
@@ -368,9 +369,10 @@ func (c *Checker) instanceOf(b *body, id *ast.Ident) {
 	}
 }
 
-// mention handles a node n at which the body b names the function fn, to call it or to use it as a value. If fn has a
-// body in the program, mention records the use and calls visit with that body. If fn is a method of an interface, mention
-// records it in c.interfaceCalls. Of a library function, it only notes whether it uses the time, the caller or random numbers.
+// mention handles a node n at which the body b names the function fn, to call it or to use it as a
+// value. If fn has a body in the program, mention records the use and calls visit with that body.
+// If fn is a method of an interface, mention records it in c.interfaceCalls. If fn is a library
+// function, mention only notes whether fn uses the time, the caller or random numbers.
 func (c *Checker) mention(b *body, fn *types.Func, n ast.Node, visit func(*body, ast.Node)) {
 	if to := c.bodies[fn]; to != nil {
 		b.calls = append(b.calls, use{fn, n})

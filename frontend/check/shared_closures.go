@@ -2,7 +2,8 @@
 //
 //	var setRate, rate = newRate()
 //
-// No type shows such state. If outside code calls setRate, entity code must not call rate.
+// The types of the variables do not reveal such state. If outside code calls setRate, entity code
+// must not call rate.
 
 package check
 
@@ -14,8 +15,9 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// capturedWrite returns one of the variables that outside code uses, and a write by which a closure
-// of its initialization changes a captured variable. It returns nil if there is none.
+// capturedWrite searches variables for one that outside code uses, and whose initialization creates
+// a closure that writes to a captured variable. It returns the package variable and the write. The
+// variable is nil if there is no such write.
 func (o *outsideCode) capturedWrite(variables []*types.Var) (*types.Var, place) {
 	for _, v := range variables {
 		if !o.used[v] || !hasCode(v.Type()) {

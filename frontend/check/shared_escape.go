@@ -63,8 +63,8 @@ func (o *outsideCode) unfollowed(info *types.Info, call *ast.CallExpr) []ast.Exp
 // loaders matches the names of functions that fill a configuration.
 var loaders = regexp.MustCompile(`\.(Must)?(Read|Decode|Unmarshal|Scan|Parse|Process|Load|Bind)\w*$|Var$`)
 
-// filledByUnknown returns the arguments that a call may fill, if the package of its function is not
-// loaded; see outside.Code.Embedders.
+// filledByUnknown returns the arguments that a call may write to, if the package of the called
+// function is not loaded; see outside.Code.Embedders.
 func filledByUnknown(info *types.Info, call *ast.CallExpr) (filled []ast.Expr) {
 	if info.TypeOf(call.Fun) != types.Typ[types.Invalid] {
 		return nil

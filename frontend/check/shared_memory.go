@@ -5,8 +5,9 @@
 //	var pricer = &Pricer{rates}
 //
 // If outside code changes rates, entity code must not read pricer either. The points-to analysis
-// cannot tell, because outside code has no IR. So memory is identified by its type, and by the
-// statements of the initialization that can pass it from one variable to another.
+// cannot find this sharing, because outside code has no IR. So this file identifies memory by its
+// type, and by the statements of the initialization that can pass the memory from one variable to
+// another.
 
 package check
 
@@ -18,10 +19,10 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// A memory is what a write changes.
+// A memory describes, by types, the memory that a write changes.
 type memory struct {
-	ref      types.Type // a pointer, slice or map that refers to it
-	receiver types.Type // of the method that writes, or nil
+	ref      types.Type // a pointer, slice or map type that refers to the memory
+	receiver types.Type // the receiver type of the method that writes, or nil
 }
 
 // checkSharedMemory warns of the variables in unreported, which the program reads, if plain Go may
@@ -73,8 +74,8 @@ func (c *Checker) checkSharedMemory(called []*visited, unreported map[*types.Var
 
 func (o *outsideCode) isChanged(v *types.Var) bool { return o.changed[v].in != nil }
 
-// visitEmbedders adds the code that embeds the program. All of it counts as late, because the
-// initialization of entity code includes none of it.
+// visitEmbedders adds the code that embeds the program. All of that code counts as running after
+// the initialization, because the initialization of entity code includes none of it.
 func (o *outsideCode) visitEmbedders() {
 	for _, p := range o.code.Embedders() {
 		for _, file := range p.Syntax {
@@ -108,7 +109,7 @@ func hasCode(t types.Type) bool {
 	}) != nil
 }
 
-// addUnsureChanges counts the variables as changed that get to code which cannot be followed.
+// addUnsureChanges marks a variable as changed if it is passed to code that cannot be analyzed.
 func (o *outsideCode) addUnsureChanges() {
 	for v, at := range o.escapes() {
 		if !at.in.seen { // the points-to analysis has checked entity code
@@ -117,8 +118,8 @@ func (o *outsideCode) addUnsureChanges() {
 	}
 }
 
-// changedSharer returns v if that is changed, or a changed variable with which it may share memory
-// of a kind that is written. It returns nil if there is none.
+// changedSharer returns v if v itself is changed. Otherwise it returns a changed variable with
+// which v may share one of the kinds of memory in written, or nil if there is no such variable.
 func (o *outsideCode) changedSharer(v *types.Var, all []transfer, written []memory) *types.Var {
 	if o.isChanged(v) {
 		return v
@@ -132,8 +133,8 @@ func (o *outsideCode) changedSharer(v *types.Var, all []transfer, written []memo
 	return nil
 }
 
-// isIn reports whether a value of type t may lead to m. An interface does so if the method that
-// writes m may be one of its value.
+// isIn reports whether m may be reachable from a value of type t. m counts as reachable from an
+// interface if the receiver of the method that writes to m implements the interface.
 func (m memory) isIn(t types.Type) bool {
 	return source.FindPart(t, func(t types.Type) (found, inside bool) {
 		if face, ok := t.Underlying().(*types.Interface); ok {
@@ -143,8 +144,9 @@ func (m memory) isIn(t types.Type) bool {
 	}) != nil
 }
 
-// isInstanceOf reports whether t is an instance of the generic type of a receiver, which may be
-// nil. The types in such a method differ from those of every instance.
+// isInstanceOf reports whether t is an instance of the generic type of receiver, which may be nil.
+// This needs its own test, because the types inside a method of a generic type are not identical to
+// the types in any instance.
 func isInstanceOf(t, receiver types.Type) bool {
 	n, ok := t.(*types.Named)
 	if !ok || receiver == nil || n.TypeArgs().Len() == 0 {
@@ -154,8 +156,9 @@ func isInstanceOf(t, receiver types.Type) bool {
 	return ok && generic.Origin() == n.Origin()
 }
 
-// refersTo reports whether a value of type t itself may refer to the same memory as one of type
-// ref. A pointer may point to an element of a slice, or to a field behind another pointer.
+// refersTo reports whether a value of type t may refer directly to the same memory as a value of
+// type ref. The two types need not be identical: a pointer may point to an element of a slice, or
+// to a field of a struct behind another pointer.
 func refersTo(t, ref types.Type) bool {
 	if types.Identical(t.Underlying(), ref.Underlying()) {
 		return true
@@ -191,11 +194,12 @@ func (o *outsideCode) writtenMemory() (list []memory) {
 	return list
 }
 
-// eachWrittenType visits the types of the references through which the writes of p would show. For
-// c.limits.max = 1 with a pointer c, these are *int, *Limits and the type of c.
+// eachWrittenType calls visit with each type of pointer, slice or map through which the writes of p
+// could be observed. For c.limits.max = 1 with a pointer c, these types are *int, *Limits and the
+// type of c.
 func (o *outsideCode) eachWrittenType(p part, visit func(ref types.Type)) {
 	info := p.in.info()
-	isFresh := func(x ast.Expr) bool { // a local variable that has no memory of package variables
+	isFresh := func(x ast.Expr) bool { // x is a local that aliases no package variable
 		v := source.RootVar(info, x)
 		return v != nil && v.Kind() == types.LocalVar && o.aliases[v] == nil && !source.IsPtr(v.Type())
 	}

@@ -1,5 +1,5 @@
-// This file warns of package variables whose two copies differ from the start, because the
-// initialization runs once for entity code and once for outside functions.
+// The initialization runs twice: once for entity code and once for outside functions. This file
+// warns about package variables that may get different values in the two runs.
 
 package check
 
@@ -16,7 +16,8 @@ import (
 	"github.com/stateful-entities/sfc/frontend/source"
 )
 
-// checkRandomVariables warns of the variables that both sides use, and that depend on chance.
+// checkRandomVariables warns about the variables that both entity code and outside functions use,
+// if their initial values may depend on random numbers or on the order of a map.
 func (c *Checker) checkRandomVariables() {
 	for v := range c.usedOutside {
 		b := c.inits[v]
@@ -35,15 +36,15 @@ func (c *Checker) checkRandomVariables() {
 	}
 }
 
-// A chance collects what the code that initializes a variable does.
+// A chance collects the sources of nondeterminism in the code that initializes a variable.
 type chance struct {
 	*Checker
 	seen            map[ast.Node]bool
-	hasRandom, read bool // it names package crypto/rand; it reads from that or from any reader
+	hasRandom, read bool // the code uses crypto/rand; it reads from any reader
 	listsMap, sorts bool // it puts the entries of a map into a sequence; it sorts anything
 }
 
-// cause returns what makes two runs of that code differ, or "".
+// cause returns what may make two runs of the initializing code differ, or "" if nothing does.
 func (s *chance) cause() string {
 	switch {
 	case s.hasRandom && s.read:
@@ -81,7 +82,7 @@ func (c *Checker) sets(b *body, v *types.Var) (found bool) {
 	return found
 }
 
-// body adds the code that b runs. That excludes the functions which it only stores.
+// body adds the code that b runs. It skips the functions that b only stores without calling them.
 func (s *chance) body(b *body) {
 	if b == nil || s.seen[b.node] {
 		return
@@ -105,7 +106,8 @@ func (s *chance) body(b *body) {
 	})
 }
 
-// These match the full names of functions.
+// These patterns match the full names of the functions that sort, and of the functions that list
+// the entries of a map.
 var (
 	sorters = regexp.MustCompile(`^(sort\.|slices\.Sort)`)
 	listers = regexp.MustCompile(`^maps\.(Keys|Values)$`)

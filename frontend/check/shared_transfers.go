@@ -11,20 +11,23 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// A mention is a value with references that a statement takes from a variable, or assigns to it.
+// A mention is an occurrence of a variable in a statement that reads or assigns a value with
+// references. typ is the type of that value.
 type mention struct {
 	of  *types.Var
 	typ types.Type
 }
 
-// A transfer is a statement of the initialization. It may pass memory between its own mentions, and
-// between these and the package variables that its callees mention.
+// A transfer is a statement of the initialization. The statement may pass memory between the
+// variables that it mentions itself (own), and between those variables and the package variables
+// that its callees mention (ofCallees).
 type transfer struct{ own, ofCallees []mention }
 
-// sharers returns v, and the package variables that may share memory of some kind with it. leadsTo
-// reports whether a type may lead to such memory.
+// sharers returns v, and the package variables that may share a certain kind of memory with v.
+// leadsTo selects the kind: it reports whether such memory may be reachable from a type.
 func (c *Checker) sharers(v *types.Var, all []transfer, leadsTo func(types.Type) bool) []*types.Var {
-	// The type of a closure does not show what it holds. So it may hold whatever the statement has.
+	// The type of a closure does not reveal what the closure captures. So assume that a closure may
+	// hold any memory that the statement mentions.
 	shows := func(m mention) bool { return leadsTo(m.typ) }
 	carries := func(m mention) bool { return shows(m) || hasCode(m.typ) }
 	list := []*types.Var{v}
@@ -47,13 +50,15 @@ func (c *Checker) sharers(v *types.Var, all []transfer, leadsTo func(types.Type)
 	return slices.DeleteFunc(list, func(v *types.Var) bool { return c.inits[v] == nil })
 }
 
-// passes reports whether the type of m, or of a mention of the variable v, shows some memory.
+// passes reports whether t may pass the memory in question between the variable v and the mention
+// m. That requires that the memory is visible in the type of m, or of a mention of v, as shows
+// reports.
 func (t transfer) passes(v *types.Var, m mention, shows func(mention) bool) bool {
 	ofVariable := func(m mention) bool { return m.of == v && shows(m) }
 	return shows(m) || slices.ContainsFunc(slices.Concat(t.own, t.ofCallees), ofVariable)
 }
 
-// transfers returns those of the initialization of the program's module.
+// transfers returns the transfers in the initialization of the program's module.
 func (c *Checker) transfers() (list []transfer) {
 	var roots []*body
 	for _, p := range c.Packages {
@@ -95,7 +100,8 @@ func (c *Checker) transferIn(info *types.Info, statement ast.Node) transfer {
 	return t
 }
 
-// withOwnCallees returns the bodies of the program's module that the given ones are or call.
+// withOwnCallees returns the bodies in queue and the bodies that they call, directly or indirectly.
+// It skips all bodies outside of the program's module.
 func (c *Checker) withOwnCallees(queue []*body) (list []*body) {
 	seen := map[*body]bool{nil: true}
 	for ; len(queue) > 0; queue = queue[1:] {
@@ -126,7 +132,8 @@ func (c *Checker) calledBody(info *types.Info, call *ast.CallExpr) *body {
 	return nil
 }
 
-// mentionsIn returns the mentions in a node. That of config.Limits["a"] has the type of the entry.
+// mentionsIn returns the mentions in node. A mention has the type of the part that is used: in
+// config.Limits["a"], the mention of config has the type of the map entry.
 func mentionsIn(info *types.Info, node ast.Node) (list []mention) {
 	ast.PreorderStack(node, nil, func(n ast.Node, above []ast.Node) bool {
 		id, _ := n.(*ast.Ident)
@@ -143,7 +150,8 @@ func mentionsIn(info *types.Info, node ast.Node) (list []mention) {
 	return list
 }
 
-// takenType returns the type of what the nodes above x take from its value, or nil for nothing.
+// takenType returns the type of the part of x that the enclosing expressions use. above holds the
+// nodes that enclose x. The result is nil if they use no part of x, as in len(x).
 func takenType(info *types.Info, x ast.Expr, above []ast.Node) types.Type {
 	t := info.TypeOf(x)
 	if entry, ok := t.(*types.Tuple); ok { // v, ok := m[k]

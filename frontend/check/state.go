@@ -52,7 +52,7 @@ func (w *stateWalk) visit(t types.Type) {
 		if t.Kind() == types.UnsafePointer || t.Kind() == types.Uintptr {
 			w.refuse("SF1206", "holds an address of memory, which means nothing after a restart", "store the value itself, or an index")
 		}
-	case *types.Interface: // Package frontend checks the values that get there.
+	case *types.Interface: // Package frontend checks the values that the interface may hold.
 	case *types.Struct:
 		w.fields(t)
 	default:

@@ -92,8 +92,9 @@ func qualified(id *ast.Ident, above []ast.Node) (name, up ast.Node) {
 	return id, parent(above)
 }
 
-// checkTypeMention checks a place that names the entity type T. It allows the reference type *T. It refuses T as the type
-// of a value, except where a constructor builds an entity, in sfc.Get[T], and in sfc.Select[T] and its helpers.
+// checkTypeMention checks a place that names the entity type T. It allows the reference type *T. It
+// refuses T as the type of a value, except where a constructor builds an entity, in sfc.Get[T], and
+// in sfc.Select[T] and its helpers.
 func (c *Checker) checkTypeMention(b *body, id *ast.Ident, e *source.Entity, above []ast.Node) {
 	name, up := qualified(id, above)
 	if c.isOnlyReferredTo(b.info(), name, up) {
@@ -230,8 +231,9 @@ func (c *Checker) hasKey(info *types.Info, lit *ast.CompositeLit, e *source.Enti
 	return true
 }
 
-// keyedFields returns the fields that a struct literal names, or else reports that it sets all.
-// For an embedded struct, it returns the fields that its own literal names, if there are any.
+// keyedFields returns the fields that a struct literal sets by name. If the literal has no keys,
+// keyedFields reports that it sets all fields instead. If an embedded struct is set to a literal
+// with keys, the result has the fields of that inner literal in place of the embedded field.
 func keyedFields(info *types.Info, lit *ast.CompositeLit) (set []*types.Var, setsAll bool) {
 	for _, x := range lit.Elts {
 		kv, ok := x.(*ast.KeyValueExpr)
@@ -448,7 +450,7 @@ func (c *Checker) TakesFunc(m *types.Func) bool {
 	return false
 }
 
-// standsForCode reports whether one of the types that p stands for contains a func.
+// standsForCode reports whether one of the type arguments for p contains a func.
 func (c *Checker) standsForCode(p *types.TypeParam, seen map[*types.TypeParam]bool) bool {
 	if seen[p] {
 		return false

@@ -40,7 +40,7 @@ func (c *Checker) checkWrites(b *body) {
 
 // isLazyInitialization reports whether a sync.Once runs the write in b.
 func (c *Checker) isLazyInitialization(b *body, write ast.Node) bool {
-	if b.from != nil && b.from.fn != nil { // it may pass b to the sync.Once
+	if b.from != nil && b.from.fn != nil { // the caller may pass b to the sync.Once
 		b = b.from
 	}
 	return b.fn != nil && liesIn(write, c.runOnce(b.fn))
