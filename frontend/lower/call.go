@@ -235,7 +235,8 @@ func (f *fn) prepareStatic(p *prepared, obj *types.Func, targs []types.Type, our
 		}
 		f.args(p, sig, e, false)
 		if len(targs) == 0 || generic.IsMethod(obj) {
-			sig = f.instanceOf(obj, targs) // sig lacks the parameters if forward adds the arguments
+			// Take the signature from obj, because sig has no parameters if forward supplies the arguments.
+			sig = f.instanceOf(obj, targs)
 		}
 		name := f.extern(obj, targs, sig, recv, e)
 		p.emit = func(args []ir.Expr, into []string) {

@@ -102,7 +102,8 @@ func (c *compiler) asksContext() bool {
 }
 
 // comparesContexts reports whether the program may compare two contexts: with an operator, as keys
-// of a map, or in generic code. Nothing else tells context.TODO from context.Background.
+// of a map, or in generic code. Only a comparison can distinguish context.TODO from
+// context.Background.
 func comparesContexts(l *source.Program) bool {
 	hasContext := func(t types.Type) bool {
 		return t != nil && source.FindPart(t, func(t types.Type) (found, inside bool) { return isContext(t), !source.IsPtr(t) }) != nil
@@ -134,8 +135,9 @@ func comparesContexts(l *source.Program) bool {
 	return false
 }
 
-// warnOfDetached warns of the call e of context.WithoutCancel in a program that compares contexts.
-// The result does not keep its parent, so it cannot tell parents apart that only end differently.
+// warnOfDetached warns about the call e of context.WithoutCancel in a program that compares
+// contexts. The result of the call does not refer to its parent. So two results can be equal if
+// their parents differ only in how they are canceled.
 func (f *fn) warnOfDetached(e *ast.CallExpr) {
 	const text = "the program may compare contexts, and unlike in Go, results of WithoutCancel can be equal although their parents differ"
 	f.diags.Add(diag.New("SF1404", f.Position(e), text).AsWarning().

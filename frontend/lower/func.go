@@ -124,8 +124,8 @@ func newFn(c *compiler, p *packages.Package, out *ir.Func) *fn {
 	}
 }
 
-// substitute returns the substitution that replaces the type parameters of a function by targs.
-// For a method, those of its receiver come first.
+// substitute returns the substitution that replaces the type parameters of a function by targs. For
+// a method, targs begins with the type arguments of the receiver.
 func (c *compiler) substitute(sig *types.Signature, targs []types.Type) substitution {
 	s := substitution{c: c, targs: targs, args: map[*types.TypeParam]types.Type{}, local: map[*types.TypeName]*types.Named{}, known: map[*types.Named]*types.Named{}}
 	params := slices.AppendSeq(slices.Collect(sig.RecvTypeParams().TypeParams()), sig.TypeParams().TypeParams())

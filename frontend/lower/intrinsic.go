@@ -62,8 +62,9 @@ func (f *fn) exists(e *ast.CallExpr) operand {
 	return nameOf(into)
 }
 
-// prepareSfc prepares a call of the function of package sfc with the given name. All but sfc.Delete and sfc.Select come here
-// from go and defer statements, which drop their results.
+// prepareSfc prepares a call of the function of package sfc with the given name. Except for
+// sfc.Delete and sfc.Select, such calls only come here from go and defer statements, which drop
+// their results.
 func (f *fn) prepareSfc(name string, targs []types.Type, e *ast.CallExpr) *prepared {
 	p := &prepared{emit: func([]ir.Expr, []string) {}}
 	switch name {

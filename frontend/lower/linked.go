@@ -1,5 +1,5 @@
-// This file lowers the functions of libraries that are linked, and not compiled; see
-// pure.Libraries. The body of such a function is one pure call of the real function.
+// This file lowers the library functions that are linked as plain Go instead of being compiled; see
+// pure.Libraries. The IR body of such a function is a single pure call of the real function.
 
 package lower
 
@@ -16,7 +16,7 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// lowerLinked makes out the linked function d.
+// lowerLinked lowers the linked function d into out.
 func (c *compiler) lowerLinked(d *source.Func, out *ir.Func) {
 	sig, path := pure.WithReceiver(d.Obj), d.Obj.Pkg().Path()
 	link := fmt.Sprintf("%q.%s", path, d.Obj.Name())
@@ -28,14 +28,15 @@ func (c *compiler) lowerLinked(d *source.Func, out *ir.Func) {
 	c.callLink(out, d.Obj, sig, link, writes)
 }
 
-// spelled returns an exported type in the form of a link.
+// spelled returns the exported type t as it is written in the Link of an extern, that is, qualified
+// by its quoted import path.
 func spelled(t types.Type) string {
 	return types.TypeString(types.Unalias(t), func(p *types.Package) string { return fmt.Sprintf("%q", p.Path()) })
 }
 
-// callLink sets the signature of out to sig, and its body to a call of link.
-// of is the declaration in the library. writes says whether the call writes through its first
-// argument.
+// callLink sets the signature of out to sig, and the body of out to a call of link. The parameter
+// of is the library's declaration that the call belongs to. writes says whether the call writes
+// through its first argument.
 func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature, link string, writes bool) {
 	f, at := newFn(c, c.Package[of.Pkg()], out), source.Place(of)
 	f.start(f.newBlock())
@@ -49,12 +50,12 @@ func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature,
 		arguments[0].Most = pure.Everything
 	}
 	f.setEffects(x, arguments)
-	if strings.Contains(out.Name, ".Marshal") { // an encoding is new memory
+	if strings.Contains(out.Name, ".Marshal") { // the encoded bytes are newly allocated
 		x.Effects = ""
 	}
 	c.declareExtern(x)
 	c.outsidePackage(of.Pkg())
-	c.linkProgram() // its init functions may configure the library
+	c.linkProgram() // the program's init functions may configure the library
 	f.forward(t, nil, func(args []ir.Expr, into []string) {
 		f.do(&ir.CallExtern{Extern: x.Name, Args: args, Into: into, At: out.At})
 		f.mayBox(c.boxedTypes(c.checker.Pending.Variants(of, sig), at))
@@ -62,9 +63,9 @@ func (c *compiler) callLink(out *ir.Func, of types.Object, sig *types.Signature,
 	delete(c.forwards, out)
 }
 
-// addMessageJSON adds MarshalJSON and UnmarshalJSON to a Protobuf message, so that clients
-// send and get Protobuf's JSON. Package check keeps such a message away from encoding/json, which
-// would not call these methods in plain Go.
+// addMessageJSON adds MarshalJSON and UnmarshalJSON to a Protobuf message, so that clients send and
+// receive Protobuf's JSON. Package check makes sure that the program does not pass such a message
+// to encoding/json, which would not call these methods in plain Go.
 func (c *compiler) addMessageJSON(t *types.Named) {
 	const protojson = `"google.golang.org/protobuf/encoding/protojson"`
 	variable := func(t types.Type) *types.Var { return types.NewParam(token.NoPos, nil, "", t) }
@@ -90,8 +91,9 @@ func setsReceiver(m *types.Func) bool {
 	return ir.UsedByHost(m.Name())&ir.OnTargets != 0 || slices.Contains([]string{"Reset", "GobDecode"}, m.Name())
 }
 
-// isUncallable reports whether m is a method of a library that nothing reaches, and whose signature
-// has a type of a module without source. A method set must not bring such types into the program.
+// isUncallable reports whether m is a library method that no code reaches, and whose signature
+// contains a type from a module whose source is not loaded. Such a method is left out of method
+// sets, which must not bring those types into the program.
 func (c *compiler) isUncallable(m *types.Func) bool {
 	if c.reached[m.Origin()] || !c.Libraries.IsFound(m.Pkg()) && !pure.IsProtobuf(c.Fset, m.Pos()) {
 		return false
@@ -105,8 +107,9 @@ func (c *compiler) isUncallable(m *types.Func) bool {
 	return slices.ContainsFunc(values, func(v *types.Var) bool { return source.FindPart(v.Type(), isUnknown) != nil })
 }
 
-// blameLibraryType replaces the errors after the first known ones, which are about the parts of t,
-// by one error about t. It only does so for the type of a found library.
+// blameLibraryType replaces the errors in c.diags[known:], which are about the parts of t, by a
+// single error about t. It only does so if t belongs to a library that is in the program merely
+// because entity code uses it; see pure.Libraries.IsFound.
 func (c *compiler) blameLibraryType(t *types.Named, at ast.Node, known int) {
 	if len(c.diags) > known && c.Libraries.IsFound(t.Obj().Pkg()) {
 		c.diags = c.diags[:known]
@@ -114,7 +117,8 @@ func (c *compiler) blameLibraryType(t *types.Named, at ast.Node, known int) {
 	}
 }
 
-// assignsReceiver reports whether the method d assigns to a part of its receiver, as one with a cache does.
+// assignsReceiver reports whether the method d assigns to a part of its receiver, as a method that
+// fills a cache does.
 func assignsReceiver(d *source.Func) (assigns bool) {
 	source.EachAssigned(d.Decl.Body, func(place, _ ast.Expr) {
 		assigns = assigns || source.RootVar(d.Pkg.TypesInfo, place) == d.Obj.Signature().Recv()

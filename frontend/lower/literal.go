@@ -63,7 +63,7 @@ func (f *fn) alloc(t *ir.Type, op operand) operand {
 
 // A fieldValue is an element of a struct literal.
 type fieldValue struct {
-	path []int // of the field, through embedded structs if the field is promoted
+	path []int // the field's index; for a promoted field, the indexes through embedded structs
 	op   operand
 }
 
@@ -84,8 +84,9 @@ func (f *fn) structLit(e *ast.CompositeLit, t types.Type, u *types.Struct) opera
 			}
 			return into
 		}
-		// Promoted fields are grouped by their embedded structs. That must not change which of two
-		// elements panics first, so all elements are then assigned to variables, in their order.
+		// Promoted fields are grouped by their embedded structs, which reorders the elements. The new
+		// order must not change which of two elements panics first. So if the literal has a promoted
+		// field, all elements are first assigned to variables in source order.
 		hasPromoted := slices.ContainsFunc(values, func(x fieldValue) bool { return len(x.path) > 1 })
 		lit, variables := &ir.StructLit{Type: it}, map[int]ir.Expr{}
 		for _, x := range values {
@@ -104,7 +105,8 @@ func (f *fn) structLit(e *ast.CompositeLit, t types.Type, u *types.Struct) opera
 	}
 }
 
-// fieldValues lowers the elements of a literal of the struct u, and returns those that it stores.
+// fieldValues lowers the elements of a literal of the struct u. It returns the elements whose
+// values are stored, which excludes blank and omitted fields.
 func (f *fn) fieldValues(e *ast.CompositeLit, u *types.Struct) (values []fieldValue) {
 	for i, x := range e.Elts {
 		var field types.Object
@@ -133,7 +135,8 @@ func (f *fn) zeroed(t *ir.Type) ir.Expr {
 	return v
 }
 
-// setField stores a value in the place v, which has the type t, or in a field of that place.
+// setField stores the value of x in the place v, which has the type t. If x.path is not empty, the
+// value goes to the field of v that the path selects.
 func (f *fn) setField(v ir.Expr, t types.Type, x fieldValue, at ast.Node) {
 	place := func() ir.Expr { return v }
 	for _, i := range x.path {

@@ -58,7 +58,7 @@ type compiler struct {
 	passed   map[ast.Node]bool           // calls whose result is an iterator that goes to the library; see libraryIterator
 	site     *librarySite                // the call whose callee is being compiled from its source, or nil
 	starting bool                        // what is lowered now is for the initialisation, and no request that was seen so far needs it
-	binding  bool                        // the functions that are declared now are only needed to complete a method set
+	binding  bool                        // the functions declared now only complete a method set
 
 	plainHost map[string]bool // library types whose values contain no pointers, by their name in the program
 
@@ -90,8 +90,8 @@ type compiler struct {
 
 	ownParams map[*ir.Func]ownParam // of the functions that work in place; see own.go
 
-	timerOwners      []string    // the entity types that kept timers belong to
-	comparesContexts func() bool // caches the function of that name
+	timerOwners      []string    // the entity types that may own stored timers
+	comparesContexts func() bool // a cached call of the function comparesContexts
 }
 
 // A Result is a program whose functions are lowered, that is, translated to the IR.
@@ -322,8 +322,8 @@ func (c *compiler) funcName(obj *types.Func, targs []types.Type) string {
 	return c.funcOrTwin(obj, targs, false)
 }
 
-// declaredName returns the name of a function without the suffixes of its forms. For a method of an
-// entity type, it also returns that type.
+// declaredName returns the name of a function in the IR, without the suffixes that mark its
+// variants, such as its twin. For a method of an entity type, it also returns that type.
 func (c *compiler) declaredName(obj *types.Func, targs []types.Type) (name string, recv *source.Entity) {
 	name = c.qualified(obj.Pkg(), obj.Name())
 	if r := obj.Signature().Recv(); r != nil {
@@ -339,7 +339,8 @@ func (c *compiler) declaredName(obj *types.Func, targs []types.Type) (name strin
 	return name + c.names.arguments(targs), recv
 }
 
-// funcOrTwin is like funcName. If twin is set, it returns the name of the function's twin; see context.go.
+// funcOrTwin is like funcName. If twin is set, it returns the name of the function's twin; see
+// context.go.
 func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) string {
 	obj = obj.Origin()
 	name, recv := c.declaredName(obj, targs)
@@ -372,7 +373,8 @@ func (c *compiler) funcOrTwin(obj *types.Func, targs []types.Type, twin bool) st
 	}
 	isUnused := c.binding && !c.reached[obj]
 	c.queue = append(c.queue, func() {
-		if isUnused && c.starting { // the initialization does not run it, or what it calls
+		if isUnused && c.starting {
+			// The initialization runs neither this function nor the functions that it calls.
 			c.starting, c.binding = false, true
 			defer func() { c.starting, c.binding = true, false }()
 		}

@@ -31,7 +31,9 @@ func (f *fn) prepareMethod(sel *ast.SelectorExpr, s *selection, sig *types.Signa
 	}
 	own := f.isSelf(sel.X) && !(f.checker.Waits(m) && f.detached == sel)
 	if own && f.worksInPlace() && len(s.path) == 1 && f.runsAtCaller(m, e) {
-		own = false // As a method, it would wait for all callers if it waited for this one.
+		// Do not call m as a method of the entity. If it waited for this one call, it would count as
+		// waiting for all its callers.
+		own = false
 	}
 	draft := f.draftBase(sel.X)
 	if (own || draft != nil) && len(s.path) == 1 {
@@ -192,7 +194,9 @@ func (f *fn) prepareFace(p *prepared, x operand, t types.Type, m *types.Func, si
 	inPlace := f.methodsInPlace(t, m, sig, e)
 	p.emit = func(args []ir.Expr, into []string) {
 		done := f.entitiesHere(t, m, sig, e, args, into)
-		if len(inPlace) > 0 && !p.deferred { // only the call through the interface takes a panic
+		if len(inPlace) > 0 && !p.deferred {
+			// A deferred call stays a plain interface call, because only that can hand a panic to its
+			// callee.
 			if done == nil {
 				done = f.newBlock()
 			}

@@ -63,7 +63,8 @@ func (c *compiler) bindAll(t types.Type, n ast.Node) {
 func (c *compiler) bindOnce(t types.Type, sel *types.Selection, n ast.Node) {
 	m := sel.Obj().(*types.Func)
 	def := c.names.definition(t, n)
-	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) || c.isUncallable(m) || generic.IsMethod(m) { // nothing can call it through an interface
+	if c.Funcs[m.Origin()] == nil && mentionsChan(m.Signature()) || c.isUncallable(m) || generic.IsMethod(m) {
+		// Nothing can call m through an interface.
 		return
 	}
 	if m.Pkg() != nil && c.Package[m.Pkg()] == nil && c.Funcs[m.Origin()] == nil && !library.Lookup(library.NameOf(m)).Allowed {
@@ -153,8 +154,8 @@ func (c *compiler) bind(t types.Type, m *types.Func, path []int, n ast.Node) *ir
 	return out
 }
 
-// isInstance reports whether the name of a method has type arguments. No method set has such a
-// method, because no interface can.
+// isInstance reports whether the name of a method has type arguments. No method set contains such a
+// method, because an interface cannot have generic methods.
 func isInstance(name string) bool { return strings.Contains(funcname.Declared(name), "[") }
 
 // methodSets completes the method sets, and adds the types to the program. It sorts all declarations by name.

@@ -1,5 +1,5 @@
-// This file makes sfc.Delete orphan the timers that the deleted entity keeps and owns. The file
-// orphan.go of package concurrent says what that means.
+// This file makes sfc.Delete orphan the timers that the deleted entity both stores in its state and
+// owns. The file orphan.go of package concurrent explains what an orphaned timer is.
 
 package lower
 
@@ -12,15 +12,16 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A candidate is a field of the action a that may hold the entity to which a timer belongs.
+// A candidate is a field of a timer's action that may hold the entity that owns the timer. Its
+// value is an expression in a method of the action, whose receiver is named a.
 type candidate struct {
 	value       operand
 	entity      string // the entity type
 	inInterface bool
 }
 
-// ownerCandidates returns the candidates of a timer in their order. The first one that holds an
-// entity is the owner, as in [ir.Owners].
+// ownerCandidates returns the candidates for the owner of a timer, in order of precedence. The
+// first candidate that holds an entity is the owner, as in [ir.Owners].
 func (f *fn) ownerCandidates(action *ir.TypeDef, start *ir.Start) (list []candidate) {
 	fields := action.Struct
 	isSelf := func(x ir.Expr) bool { n, ok := x.(*ir.Name); return ok && n.Name == f.out.Self }
@@ -30,7 +31,7 @@ func (f *fn) ownerCandidates(action *ir.TypeDef, start *ir.Start) (list []candid
 	for _, field := range fields {
 		stored := func() ir.Expr { return &ir.Field{X: &ir.Name{Name: "a"}, Name: field.Name} }
 		value, t := stored, field.Type
-		if t.Kind == ir.PtrKind { // a variable that a literal shares
+		if t.Kind == ir.PtrKind { // a variable that a function literal captures
 			value = func() ir.Expr { return &ir.Deref{X: stored()} }
 			t = t.Elem
 		}
@@ -58,7 +59,8 @@ func (f *fn) entitiesBehind(t *ir.Type) []*source.Entity {
 	})
 }
 
-// declareOwner adds the methods to an action that tell its owner; see package concurrent.
+// declareOwner adds to a timer's action the methods that identify the owner of the timer; see
+// package concurrent.
 func (f *fn) declareOwner(action *ir.TypeDef, start *ir.Start) {
 	candidates := f.ownerCandidates(action, start)
 	if len(candidates) == 0 {
@@ -88,7 +90,8 @@ func (f *fn) declareOwner(action *ir.TypeDef, start *ir.Start) {
 	})
 }
 
-// actionMethod begins a method of an action, whose receiver is called a.
+// actionMethod declares a method of an action, and returns the fn that emits its body. The receiver
+// is named a.
 func (f *fn) actionMethod(action *ir.TypeDef, name string, result *ir.Type) *fn {
 	out := &ir.Func{
 		Name: action.Name + "." + name, File: f.out.File, At: f.at,
@@ -102,8 +105,9 @@ func (f *fn) actionMethod(action *ir.TypeDef, name string, result *ir.Type) *fn 
 	return m
 }
 
-// returnForOwner emits a return of the result for the first candidate that holds an entity, or
-// else of the zero value.
+// returnForOwner emits code that finds the first candidate that holds an entity, and returns the
+// expression that result builds for that candidate. If no candidate holds an entity, the code
+// returns the zero value.
 func (f *fn) returnForOwner(candidates []candidate, result func(x candidate, owner ir.Expr) ir.Expr) {
 	give := func(value ir.Expr) { f.end(&ir.Return{Values: []ir.Expr{value}}) }
 	for _, x := range candidates {
@@ -119,7 +123,8 @@ func (f *fn) returnForOwner(candidates []candidate, result func(x candidate, own
 	give(&ir.Zero{Type: f.out.Results[0].Type})
 }
 
-// orphanTimers changes the deletions of the entities that own timers and can keep them.
+// orphanTimers rewrites each deletion of an entity so that it also orphans the entity's timers. It
+// only does so for the entity types that own timers and whose states can hold timers.
 func (c *compiler) orphanTimers() {
 	if len(c.timerOwners) == 0 {
 		return
@@ -175,8 +180,8 @@ func deleteThrough(deleter string, f *ir.Func, b *ir.Block, e *source.Entity) {
 	b.End = &ir.If{Cond: &ir.Name{Name: deleted.Name}, Then: destroy.Then, Else: missing.Name, At: destroy.At}
 }
 
-// deleter returns the name of a function that orphans the timers of an entity and deletes it, in
-// one transaction. The function reports whether the entity has existed.
+// deleter returns the name of a function that orphans the timers of an entity and deletes the
+// entity, in one transaction. The function reports whether the entity existed.
 func (c *compiler) deleter(s *timerSearch) string {
 	e := s.owner
 	name := "sfc.delete_" + e.Name
@@ -208,8 +213,9 @@ func (c *compiler) deleter(s *timerSearch) string {
 	return name
 }
 
-// boxedTypes returns the types that p converts to interfaces, and that may hold timers. If some
-// type does so itself, then those with further interfaces count too.
+// boxedTypes returns the types that p converts to interfaces, and that may hold timers. If at least
+// one such type contains a timer directly, the types that contain interfaces count too, because
+// those interfaces may hold that type.
 func boxedTypes(p *ir.Program) []*ir.Type {
 	if boxedWith(p, isTimer) == nil {
 		return nil
@@ -217,7 +223,8 @@ func boxedTypes(p *ir.Program) []*ir.Type {
 	return boxedWith(p, func(t *ir.Type) bool { return isTimer(t) || ir.IsInterface(p, t) })
 }
 
-// boxedWith returns the types that p converts to interfaces, and that have a part for which is holds.
+// boxedWith returns the types that p converts to interfaces, and that have a part that satisfies
+// the predicate is.
 func boxedWith(p *ir.Program, is func(*ir.Type) bool) (list []*ir.Type) {
 	for _, f := range p.Funcs {
 		scope := ir.NewScope(p, f)
@@ -237,14 +244,15 @@ func boxedWith(p *ir.Program, is func(*ir.Type) bool) (list []*ir.Type) {
 
 func isTimer(t *ir.Type) bool { return t.Kind == ir.PtrKind && t.Elem.Name == "sfc.Timer" }
 
-// A timerSearch emits the method that returns the ids of the timers which an entity keeps and owns.
+// A timerSearch emits the method that returns the ids of the timers that an entity both stores in
+// its state and owns.
 type timerSearch struct {
 	*fn
 	program *ir.Program
 	owner   *source.Entity
 	boxed   []*ir.Type        // the types with timers that interfaces may hold
 	ids     string            // the variable with the result
-	queues  map[string]string // by recursive type: the variable with the values that are to be searched
+	queues  map[string]string // by recursive type: the variable with the values left to search
 }
 
 // partsOf returns the types that a value of type t directly holds or points to.
@@ -269,7 +277,8 @@ func (s *timerSearch) partsOf(t *ir.Type) (parts []*ir.Type) {
 	return parts
 }
 
-// leadsTo reports whether a value of type t can lead to a value of a type for which is holds.
+// leadsTo reports whether a type that satisfies the predicate is can be reached from a value of
+// type t.
 func (s *timerSearch) leadsTo(t *ir.Type, is func(*ir.Type) bool) bool {
 	seen := map[*ir.Type]bool{}
 	var visit func(*ir.Type) bool
@@ -287,16 +296,18 @@ func (s *timerSearch) holdsTimers(t *ir.Type) bool { return s.leadsTo(t, isTimer
 
 func (s *timerSearch) searchState(idList *ir.Type) {
 	s.ids, s.queues = s.saved(&ir.Nil{Type: idList}, idList), map[string]string{}
-	s.goOn(s.newBlock()) // searchParts adds its sets to the first block
+	s.goOn(s.newBlock()) // searchParts creates its sets of visited pointers in the first block
 	s.searchParts(nameOf("e"), ir.NamedType(s.owner.Name))
 	s.end(&ir.Return{Values: []ir.Expr{&ir.Name{Name: s.ids}}})
 }
 
-// maxNested bounds the interface values that are searched inside of one. A map or list may contain
-// itself, and the IR cannot compare these.
+// maxNested limits how many nested interface values are searched inside one interface value. The
+// limit is needed because a map or list may contain itself through an interface, and the IR cannot
+// compare maps or lists to detect the cycle.
 const maxNested = 10_000
 
-// search emits the search of the value x of type t. A recursive type gets a loop over a queue.
+// search emits code that searches the value x of type t for timers. For a recursive type, the code
+// loops over a queue of values.
 func (s *timerSearch) search(x operand, t *ir.Type) {
 	switch queue := s.queues[t.String()]; {
 	case isTimer(t):
@@ -319,7 +330,7 @@ func (s *timerSearch) search(x operand, t *ir.Type) {
 	}
 }
 
-// searchParts emits the search of what the value x of type t holds or points to.
+// searchParts emits code that searches the values that x, of type t, holds or points to.
 func (s *timerSearch) searchParts(x operand, t *ir.Type) {
 	u, boolean := ir.Underlying(s.program, t), ir.Basic(ir.Bool)
 	searchElement := func(element operand) { s.search(element, u.Elem) }
@@ -354,7 +365,8 @@ func (s *timerSearch) searchParts(x operand, t *ir.Type) {
 	}
 }
 
-// once emits code that runs only once for the pointer x of type t, if x may be part of a cycle.
+// once calls emit to emit the code for the pointer x of type t. If x may be part of a cycle, once
+// guards that code so that it runs only once for each pointer.
 func (s *timerSearch) once(x operand, t *ir.Type, emit func()) {
 	if !s.leadsTo(t, t.Equal) {
 		emit()
@@ -369,7 +381,7 @@ func (s *timerSearch) once(x operand, t *ir.Type, emit func()) {
 	})
 }
 
-// eachElement emits a loop over an array or a list, which may grow meanwhile.
+// eachElement emits a loop over an array or a list. The list may grow while the loop runs.
 func (s *timerSearch) eachElement(list operand, emit func(element operand)) {
 	i, head := s.saved(integer(0), ir.Basic(ir.Int)), s.newBlock()
 	s.goOn(head)

@@ -1,12 +1,15 @@
-// This file lowers the calls that give the running entity to a function. The function is lowered
-// once more, as a method of that entity, and so it works on the state itself and not on copies:
+// This file lowers the calls that pass the running entity to a function. The function is lowered a
+// second time, as a method of that entity. This form "works in place": it operates on the state
+// itself and not on copies.
 //
 //	halve(c, 2) // calls halve[own1](nil, 2), whose receiver takes the place of the parameter
 //
-// The parameter stays in the signature, unused, so that all else about the call is as usual.
-// Like other methods, it never waits, so no process is ever stored inside of it.
+// The parameter stays in the signature, unused, so that the rest of the call is lowered as usual.
+// Like other methods, a function that works in place never waits, so no process is ever stored
+// while it is inside such a function.
 //
-// A function that takes an entity by value only has this form. It is invoked on that entity.
+// A function that takes an entity by value exists only in this form. It is invoked on the entity
+// that is passed.
 
 package lower
 
@@ -30,8 +33,9 @@ type ownParam struct {
 	entity *source.Entity
 }
 
-// prepareInPlace completes p, the call e of the declared function obj, if obj can work in place.
-// It reports whether it has. The receiver of a method must be an argument of p already.
+// prepareInPlace completes p, the call e of the declared function obj, if obj can work in place. It
+// reports whether it has completed p. If obj is a method, its receiver must already be an argument
+// of p.
 func (f *fn) prepareInPlace(p *prepared, obj *types.Func, targs []types.Type, sig *types.Signature, e *ast.CallExpr) bool {
 	obj = obj.Origin()
 	if p.elsewhere || f.detached == ast.Unparen(e.Fun) || f.site != nil {
@@ -47,7 +51,9 @@ func (f *fn) prepareInPlace(p *prepared, obj *types.Func, targs []types.Type, si
 	params := variables(sig.Params())
 	if i := own.number - 1; i >= 0 {
 		written := e.Args[i]
-		e.Args[i] = given // The checker knows calls by their nodes, so a copy of e would not do.
+		// Change e temporarily. A copy of e would not work, because the checker identifies calls by their
+		// nodes.
+		e.Args[i] = given
 		defer func() { e.Args[i] = written }()
 		params[i] = types.NewParam(own.v.Pos(), own.v.Pkg(), "", f.typeOf(given))
 		at = len(p.args) + i
@@ -74,8 +80,9 @@ func (f *fn) prepareInPlace(p *prepared, obj *types.Func, targs []types.Type, si
 	return true
 }
 
-// givenEntity returns the parameter of obj in whose entity the call e runs, and the expression that
-// refers to this entity, or nil. An entity that is passed by value need not be the running one.
+// givenEntity determines in which entity the call e of obj runs. It returns the parameter that
+// receives the entity, and the expression that refers to the entity. The expression is nil if the
+// call cannot work in place. An entity that is passed by value need not be the running entity.
 func (f *fn) givenEntity(obj *types.Func, sig *types.Signature, e *ast.CallExpr) (ownParam, ast.Expr) {
 	declared := variables(obj.Signature().Params())
 	args := e.Args[:min(len(e.Args), len(declared), sig.Params().Len())]
@@ -91,7 +98,8 @@ func (f *fn) givenEntity(obj *types.Func, sig *types.Signature, e *ast.CallExpr)
 			return own, x
 		}
 	}
-	if f.role == check.InProcesses || f.checker.RoleOf(obj) == check.InProcesses { // Stored processes may be in this code.
+	if f.role == check.InProcesses || f.checker.RoleOf(obj) == check.InProcesses {
+		// Stored processes may be suspended in this code, so it keeps its usual form.
 		return ownParam{}, nil
 	}
 	sel, isSelector := ast.Unparen(e.Fun).(*ast.SelectorExpr)
@@ -107,7 +115,7 @@ func (f *fn) givenEntity(obj *types.Func, sig *types.Signature, e *ast.CallExpr)
 	return ownParam{}, nil
 }
 
-// isEntityValue reports whether t is the name of an entity type, without a star.
+// isEntityValue reports whether t is an entity type itself, and not a pointer to one.
 func (c *compiler) isEntityValue(t types.Type) bool {
 	named, ok := t.(*types.Named)
 	return ok && c.Entities[named.Obj()] != nil
@@ -122,7 +130,8 @@ func (c *compiler) canWorkInPlace(obj *types.Func, v *types.Var) bool {
 	if c.checker.Creates(obj) != nil || c.IsProcess(obj) {
 		return false
 	}
-	if c.plan.Chosen[obj.Pos()] && !c.isEntityValue(v.Type()) { // The library may call its closures.
+	if c.plan.Chosen[obj.Pos()] && !c.isEntityValue(v.Type()) {
+		// The library may call the closures of obj.
 		return false
 	}
 	info, can := d.Pkg.TypesInfo, true
@@ -148,8 +157,9 @@ func (c *compiler) canWorkInPlace(obj *types.Func, v *types.Var) bool {
 	return can
 }
 
-// startsPart reports whether n may start a process or timer that is named after the function around
-// it. These names are stored, so such a function must keep its name.
+// startsPart reports whether n may start a process or timer that is named after the enclosing
+// function. The names of processes and timers are stored, so the enclosing function must keep its
+// name, and cannot get a second form that works in place.
 func (c *compiler) startsPart(info *types.Info, n ast.Node) bool {
 	started := source.Started(info, n)
 	if started == nil {

@@ -1,5 +1,6 @@
-// This file lets a method work in place if it gets the running entity through an interface. The
-// call tests for each type that the program converts to an interface:
+// This file lets a method work in place (see own.go) if it is called through an interface, with the
+// running entity as an argument. The generated code tests the receiver for each implementing type
+// that the program converts to an interface:
 //
 //	if x, ok := rule.(discount); ok {
 //		x.Apply[own1](nil)
@@ -18,7 +19,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// An implementation is a method behind an interface that works in place in one call.
+// An implementation is a concrete method that a call through an interface may run, and that can
+// work in place in that call.
 type implementation struct {
 	dynamic types.Type // of the interface value
 	method  *types.Func
@@ -26,7 +28,8 @@ type implementation struct {
 	own     ownParam
 }
 
-// methodsInPlace returns such implementations for the call e of the method m of the interface t.
+// methodsInPlace returns the implementations that can work in place in the call e of the method m
+// of the interface t.
 func (f *fn) methodsInPlace(t types.Type, m *types.Func, sig *types.Signature, e *ast.CallExpr) (list []implementation) {
 	if f.detached == ast.Unparen(e.Fun) || f.site != nil || !slices.ContainsFunc(e.Args, f.isSelf) {
 		return nil
@@ -48,8 +51,9 @@ func (f *fn) methodsInPlace(t types.Type, m *types.Func, sig *types.Signature, e
 	return list
 }
 
-// callInPlace emits the call of x if the interface value args[0] has its type. The code continues
-// at done after the call, and in the current block for other types.
+// callInPlace emits code that calls x if the interface value args[0] has the dynamic type of x.
+// After the call, the code continues at done. For any other type, it continues in the current
+// block.
 func (f *fn) callInPlace(x implementation, e *ast.CallExpr, args []ir.Expr, into []string, done *ir.Block) {
 	value, is := f.temp(f.typ(x.dynamic, e)), f.temp(ir.Basic(ir.Bool))
 	f.do(&ir.Assert{X: args[0], Type: f.typ(x.dynamic, e), Into: []string{value, is}, At: f.at})
@@ -69,7 +73,8 @@ func (f *fn) callInPlace(x implementation, e *ast.CallExpr, args []ir.Expr, into
 		name := f.inPlaceFunc(x.method.Origin(), targs, x.own, f.hasTwin(x.method))
 
 		passed := append([]ir.Expr{receiver()}, args[1:]...)
-		omitted := sig.Params().Len() - len(args[1:]) // the context, unless it is a value
+		// The arguments lack the context parameter, unless contexts are values in the IR.
+		omitted := sig.Params().Len() - len(args[1:])
 		passed[x.own.number-omitted] = &ir.Nil{Type: ir.RefType(x.own.entity.Name)}
 		f.do(&ir.Call{Func: name, Args: passed, Into: slices.Clone(into), At: f.at})
 		f.jump(done)

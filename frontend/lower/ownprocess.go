@@ -8,7 +8,7 @@ import (
 	"github.com/stateful-entities/sfc/frontend/internal/outside"
 )
 
-// isOwnProcess reports whether s has the directive.
+// isOwnProcess reports whether s has the directive //sfc:process.
 func (f *fn) isOwnProcess(s *ast.GoStmt) bool {
 	for _, file := range f.pkg.Syntax {
 		if file.FileStart <= s.Pos() && s.Pos() < file.FileEnd {
@@ -18,8 +18,9 @@ func (f *fn) isOwnProcess(s *ast.GoStmt) bool {
 	return false
 }
 
-// ownProcess is like goStmt, but never starts a goroutine. As for the go statement of a request,
-// the channels and contexts that the process gets become signals, and all else is copied.
+// ownProcess is like goStmt, but always starts a process and never a goroutine. As with a go
+// statement in a request, the channels and contexts that the process receives become signals, and
+// all other values are copied.
 func (f *fn) ownProcess(call *ast.CallExpr) {
 	start := f.started(call, nil)
 	if start == nil {

@@ -1,5 +1,5 @@
-// This file lowers the calls of functions with the directive //sfc:pure. Each becomes the call of
-// an extern with a link, so it is no split point.
+// This file lowers the calls of functions with the directive //sfc:pure. Each call becomes a call
+// of an extern that links to the plain Go function, so the call is not a split point.
 
 package lower
 
@@ -37,15 +37,16 @@ func (c *compiler) boxedTypes(list []types.Type, at ast.Node) (boxed []*ir.Type)
 	return boxed
 }
 
-// mayBox emits steps without an effect that make the given types dynamic types of the program.
+// mayBox emits a conversion of each given type to an interface. The conversions have no effect at
+// run time, but they make the types count as dynamic types of the program.
 func (f *fn) mayBox(list []*ir.Type) {
 	for _, t := range list {
 		f.do(&ir.Eval{X: &ir.Box{X: f.zero(t), To: ir.Basic(ir.Any)}})
 	}
 }
 
-// declarePure declares the extern for the calls of o with the given arguments.
-// It returns its name, and the types that it may put into interfaces.
+// declarePure declares the extern for the calls of o with the given arguments. It returns the name
+// of the extern, and the types that o may put into interfaces.
 func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signature, arguments []pure.Argument, at ast.Node) (string, []*ir.Type) {
 	name, link := f.linkOutside(o, targs, at)
 	x := &ir.Extern{Name: "pure:" + name, Link: link, Steps: "0"}
@@ -92,7 +93,8 @@ func (f *fn) declarePure(o types.Object, targs []types.Type, sig *types.Signatur
 	return x.Name, boxed
 }
 
-// setEffects sets the effects of the pure function x, and appends its writes to its name.
+// setEffects sets the effects of the pure extern x. It also appends the write effects to the name
+// of x, so that calls with different writes get different externs.
 func (f *fn) setEffects(x *ir.Extern, arguments []pure.Argument) {
 	refers := func(t *ir.Type) bool { return ir.HasPointers(f.view(), t) }
 	returnsMemory := slices.ContainsFunc(x.Results, refers)
@@ -116,7 +118,8 @@ func (f *fn) setEffects(x *ir.Extern, arguments []pure.Argument) {
 	x.Effects = strings.Join(effects, " ")
 }
 
-// pureDigest returns a hash of the user's code behind o, and of the versions of its libraries.
+// pureDigest returns a hash of the user's code that o runs, and of the versions of the libraries
+// that o uses.
 func (c *compiler) pureDigest(o types.Object) string {
 	var parts []string
 	c.outside.Inspect(o, func(info *types.Info, n ast.Node) {

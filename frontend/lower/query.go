@@ -1,4 +1,5 @@
-// This file lowers sfc.Select. Its source is the function selection of package concurrent.
+// This file lowers sfc.Select, which is implemented by the function named selection in package
+// concurrent.
 
 package lower
 
@@ -85,7 +86,9 @@ func (f *fn) preparePage(sig *types.Signature, e *ast.CallExpr) *prepared {
 	f.args(p, sig, e, true)
 	name := f.declarePage(sig, q, e)
 	p.emit = func(args []ir.Expr, into []string) {
-		if q != nil { // A process that an operator moves here must run the filter that was checked.
+		if q != nil {
+			// Use the constant, and not the stored variable. If an operator moves a process to this call,
+			// the process must run the filter that was checked.
 			args[0] = &ir.Lit{Type: ir.Basic(ir.String), Value: q.Filter}
 		}
 		f.do(&ir.Call{Func: name, Args: args, Into: into, At: f.at})
@@ -96,8 +99,9 @@ func (f *fn) preparePage(sig *types.Signature, e *ast.CallExpr) *prepared {
 	return p
 }
 
-// declarePage declares the function that returns the pages of q, which may be nil, and returns its
-// name. The name has a hash of q, so an upgrade never takes one query for another.
+// declarePage declares the function that returns the pages of q, which may be nil, and returns the
+// name of that function. The name contains a hash of q, so that an upgrade never mistakes one query
+// for another.
 func (f *fn) declarePage(sig *types.Signature, q *ir.Query, at ast.Node) string {
 	out, end := &ir.Func{Outside: ir.Select, Query: q}, &ir.Return{}
 	for _, v := range variables(sig.Params())[1:] {

@@ -147,7 +147,8 @@ func (h *handing) function(f *ir.Func) {
 	h.take(f)
 }
 
-// forwarded reports whether the instruction i is the call that a function forwards, and its callee takes the panic.
+// forwarded reports whether the instruction i is the call that a function forwards, and the callee
+// of i takes over the panic.
 func (h *handing) forwarded(i ir.Instr) bool {
 	switch i := i.(type) {
 	case *ir.Call:
@@ -165,8 +166,9 @@ func (h *handing) forwarded(i ir.Instr) bool {
 	return false
 }
 
-// method lets all methods with the name of the called one take the panic that call hands over, if
-// one of them recovers. It returns how many recover.
+// method prepares a call through an interface that hands a panic to its callee. If any method with
+// the called name recovers, all methods with that name are made to accept the panic. method returns
+// the number of methods that recover.
 func (h *handing) method(call *ir.CallInterface) (recover int) {
 	name := call.Method
 	for g := range h.recovering {

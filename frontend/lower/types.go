@@ -61,7 +61,8 @@ func (n *typeNames) pkg(p *types.Package) string {
 	return n.pkgNamed(p.Path(), n.c.StoredName(p))
 }
 
-// pkgNamed is like pkg for the package with an import path, which prefers the name wanted.
+// pkgNamed is like pkg, but identifies the package by its import path. The package gets the name
+// wanted, with a number appended if that name is taken.
 func (n *typeNames) pkgNamed(importPath, wanted string) string {
 	if s, ok := n.pkgs[importPath]; ok {
 		return s
@@ -443,8 +444,8 @@ func instantiate(c *compiler, t *types.Named, targs []types.Type) *types.Named {
 	return inst.(*types.Named)
 }
 
-// instanceOf returns the signature of a method with the given type arguments, which do not include
-// those of its receiver.
+// instanceOf returns the signature of the method m, instantiated with targs. targs does not include
+// the type arguments of the receiver.
 func (c *compiler) instanceOf(m *types.Func, targs []types.Type) *types.Signature {
 	if len(targs) == 0 {
 		return m.Signature()

@@ -84,7 +84,7 @@ func (f *fn) params(typ *ast.FuncType) {
 
 // param declares a parameter. If it must be a cell, its value is copied into one.
 func (f *fn) param(obj types.Object, name string, t types.Type, n ast.Node) {
-	if obj != nil && obj == f.self { // The receiver takes its place.
+	if obj != nil && obj == f.self { // The receiver replaces this parameter; see own.go.
 		obj, name, t = nil, "_", types.NewPointer(f.entity.Obj.Type())
 	} else if obj != nil && f.isEntityValue(obj.Type()) && f.root != nil {
 		f.report("SF1109", n, "write *"+f.EntityOf(t).Obj.Name()+", a reference",

@@ -34,10 +34,11 @@ func (c *compiler) varName(o *types.Var, n ast.Node) string {
 	return name
 }
 
-// mayAddress reports whether the code that is being lowered may take the address of a package
-// variable of type t. Package alias refuses the writes through it after the initialization, except
-// for those of locks. Until the forms are decided, an address is an obstacle: it makes a method of
-// a client run outside.
+// mayAddress reports whether the code that is being lowered is allowed to take the address of a
+// package variable of type t. Package alias refuses writes through such an address after the
+// initialization, but it does not refuse the writes of locks, so mayAddress excludes types with
+// locks there. Until the compiler has decided which code runs outside, taking an address counts as
+// unsupported, which makes a method of a client run outside.
 func (c *compiler) mayAddress(t types.Type) bool {
 	isLock := func(t types.Type) (found, inside bool) { return source.StandIn(t) != "", !source.IsPtr(t) }
 	return c.Settings.Allowed && (c.starting || source.FindPart(t, isLock) == nil)
@@ -168,8 +169,8 @@ func (c *compiler) needsInit(p *packages.Package, d *ast.FuncDecl) bool {
 	return mayCheck || c.usesVars(p) || c.setsVars(p, d.Body, true) || c.mayChangeVars(p, d)
 }
 
-// mayChangeVars reports whether the init function d of p may write to the memory of a variable in use
-// without an assignment to that variable, as sort.Ints(tables.Sizes) does.
+// mayChangeVars reports whether the init function d of p may write to the memory of a used variable
+// without assigning to that variable, as sort.Ints(tables.Sizes) does.
 func (c *compiler) mayChangeVars(p *packages.Package, d *ast.FuncDecl) bool {
 	if p.Module == nil {
 		return false
@@ -222,9 +223,9 @@ func (f *fn) initVars(i *types.Initializer) {
 	f.flush()
 }
 
-// setsVars reports whether the code n changes a package variable that the program uses. The bodies of the functions that
-// n mentions count as parts of n. If forEffects is set, n only runs for its effects,
-// so a pointer to such a variable counts as a change.
+// setsVars reports whether the code n changes a package variable that the program uses. The bodies
+// of the functions that n mentions count as parts of n. forEffects says that n runs only for its
+// side effects. In that case, a pointer to such a variable also counts as a change.
 func (c *compiler) setsVars(p *packages.Package, n ast.Node, forEffects bool) bool {
 	return c.setsVarsIn(p, n, forEffects, map[*types.Func]bool{})
 }
