@@ -44,11 +44,12 @@
 // such as all that is allocated at one place in one instance, or the states of all entities of one type (object.go).
 //
 // The analysis is conservative: a program without findings gives the same results with sharing and
-// with copying, except for the calls that it marks with //sfc:copy. A finding that may be false is
-// a warning (guess.go).
+// with copying, except for the calls that the program marks with //sfc:copy. A finding that may be
+// a false positive is only a warning (guess.go).
 //
-// The solver runs apart for what a program means and for the checks (runs.go). Each run follows
-// only the types that its question is about (summary.go), and has a budget (budget.go).
+// The solver runs separately for the facts that decide how a program is compiled, called its
+// meaning, and for the checks (runs.go). Each run tracks only the types that matter for its
+// question (summary.go), and may do only a limited amount of work (budget.go).
 package alias
 
 import (
@@ -62,6 +63,9 @@ import (
 
 // A Finding is a reason to reject the program, with the place in the source where it occurs. Most findings are places
 // where the program could observe a copy.
+//
+// A finding with a Guess is reported as a warning, but the decisions about how to compile the
+// program treat the finding as true.
 type Finding struct {
 	Kind   Kind
 	At     Place   // the crossing for Writes, Kept and Room, else the operation that Kind describes
@@ -72,11 +76,11 @@ type Finding struct {
 	State  bool    // the other side keeps the memory in its state; for Constant and Identity: some entity's state holds it
 	Start  bool    // At starts a process, which gets the copies
 	Unsure bool    // the program may avoid the difference in a way that the analysis cannot follow; a warning
-	Guess  string  // why the finding may be false, or ""; a warning, but the meaning of a program respects it
+	Guess  string  // why the finding may be a false positive, or ""; see guess.go
 	Chain  []Place // for Constant, StateCap, Key and Raised: the calls that lead to At, outermost first
 
-	// Unchecked has, for TooLarge, the types that are left out with all that they lead to. It is
-	// empty if all types are.
+	// Unchecked lists, for TooLarge, the types that were not checked. The types that are reachable
+	// from them were not checked either. An empty list means that no type was checked.
 	Unchecked []string
 }
 
@@ -95,7 +99,9 @@ type Place struct {
 	Func string  // the function's name in the IR
 	Step ir.Step // the step there; nil for the declaration of the function
 
-	Argument int // for a write by a pure function: the index of the argument that leads to the memory
+	// Argument is set for a write by a pure function. It is the index of the argument through which
+	// the function reaches the memory.
+	Argument int
 }
 
 func (p Place) String() string { return fmt.Sprintf("%s:%d", p.File, p.Line) }
@@ -115,15 +121,15 @@ const (
 	Key                     // a write to a part of the state from which the Key method of the entity type What computes the key
 	Raised                  // a panic with a reference to an entity of type What, which has an Error or String method
 	Grown                   // an append to a list of state whose memory the state also refers to from another place; a warning
-	TooLarge                // a run has exceeded its budget; the request At and the type What have taken the most work; a warning
+	TooLarge                // a run exceeded its budget, mostly on request At and type What; a warning
 	Stale                   // a process keeps a copy across a wait, and a request may write to the original; a warning
 	Reallocated             // whether the append At moves a list of state decides what Write changes; a warning
 	Parted                  // At changes a number of math/big whose digits another one shares until they are stored
-	Compared                // == on values of the immutable type What, which have pointers; a warning
+	Compared                // == on the immutable type What, which has pointers; a warning
 )
 
 // PreciseWork and CoarseWork are amounts of work, in the units of Report.Work. The budgets of the
-// analysis do not depend on them, but on the size of the program.
+// analysis do not depend on these constants, but on the size of the program.
 const (
 	PreciseWork = 15_000_000
 	CoarseWork  = 40_000_000
@@ -136,11 +142,11 @@ type Report struct {
 	Findings []Finding // sorted by place
 	Work     int       // units of work that all attempts took together
 
-	a       *analysis // the solution for the meaning
-	cause   Finding   // why a is less precise, if it is
+	a       *analysis // the solution that Decide has computed
+	cause   Finding   // why a has reduced precision, if it has
 	lists   listReport
 	checked []*analysis           // the solutions for the checks
-	byFunc  map[Place][]*instance // by the declaration of their function; computed on demand
+	byFunc  map[Place][]*instance // instances by function declaration; computed on demand
 }
 
 // Given returns the dynamic types of the interface values that may reach the library function extern, as the argument for
@@ -177,7 +183,8 @@ func (r *Report) Given(extern string, param int, file string, first, last int) (
 	return types, known
 }
 
-// distinct sorts the findings. If several have the same At, Kind and What, it keeps only the first one, and prefers one that is sure.
+// distinct sorts the findings. Of several findings with the same At, Kind and What, it keeps only
+// the first, and it prefers a certain finding to an uncertain one.
 func distinct(fs []Finding) []Finding {
 	doubt := map[bool]int{true: 1}
 	slices.SortStableFunc(fs, func(x, y Finding) int {

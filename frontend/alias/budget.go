@@ -12,43 +12,48 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// Work is counted in units, and not in time, so that no result depends on the machine. A unit is
-// roughly one visit of a pointer. What takes memory costs more, so that budgets also bound that.
+// Work is counted in abstract units instead of time, so that no result depends on the machine. A
+// unit is roughly one visit of a pointer. Actions that allocate memory cost more units, so that a
+// budget also limits the memory that the analysis uses.
 //
-// budgetForOp must exceed what ordinary code takes, or a program would lose precision only by
-// growing. Code that consists of workflows takes up to 700 units for an operation.
+// budgetForOp must exceed the work that ordinary code needs per operation. Otherwise a program
+// would lose precision merely because it grows. Code that consists of workflows needs up to 700
+// units per operation.
 const (
 	baseBudget       = 4_000_000 // for each run of the solver
 	budgetForOp      = 800       // in addition, for each operation of the program
 	budgetsInAttempt = 3         // for all runs of an attempt together; each run follows more types
 
-	workForObject = 100 // and for an edge
-	workForOp     = 8   // of a new instance
+	workForObject = 100 // the cost of a new object or edge
+	workForOp     = 8   // the cost of each operation of a new instance
 )
 
-// A precision says what a run keeps apart. Each is cheaper than the one before.
+// A precision says how finely a run distinguishes calling contexts and objects. Each level is
+// cheaper and less precise than the previous level.
 type precision uint8
 
 const (
 	// Each chain of calls has its own instance, as far as context.go allows.
 	byContext precision = iota
-	// Functions have one instance, unless their callers decide what waits; see analysis.merges.
+	// Each function has a single instance, unless it depends on the caller which calls wait; see
+	// analysis.merges.
 	byFunction
-	// As byFunction, and most objects are summaries. A go statement shares memory if memory of a type
-	// that it passes is changed.
+	// Like byFunction, but most objects are also merged into one summary per type. A go statement
+	// counts as sharing memory if the program changes any memory of a type that the statement passes.
 	byType
 )
 
 // A meter counts the work of all runs on a program.
 type meter struct {
 	work, limit int
-	payer       *tree // whose code causes the work, or nil
+	payer       *tree // the call tree to which the current work is charged, or nil
 }
 
 // exhausted is the value that spend panics with; [program.attempt] recovers it.
 type exhausted struct{}
 
-// spend adds units to the work done. If that exceeds the limit, it ends the attempt with a panic.
+// spend adds units to the work done. If the total exceeds the limit, spend ends the attempt with a
+// panic.
 func (m *meter) spend(units int) {
 	m.work += units
 	if m.payer != nil {
@@ -59,18 +64,18 @@ func (m *meter) spend(units int) {
 	}
 }
 
-// A question is what a run is for.
+// A question describes what the solver is run for, and how precise its solution must be.
 type question struct {
 	precision precision
-	followed  map[string]bool       // the types to begin with, by their memoryName
+	followed  map[string]bool       // the types to follow in the first run, by memoryName
 	earlier   *analysis             // a solution that may be good enough, or nil
 	needs     func(*facts) *objects // returns the objects that must not be summaries
-	answer    func(*facts)          // gets the solution
+	answer    func(*facts)          // is called with the facts of the final solution
 }
 
-// attempt answers q, and returns the solution. If that exceeds the budget, attempt returns false
-// and the run that it has given up. A question with the precision byType has no limit: the numbers
-// of its instances and objects are polynomial in the size of the program.
+// attempt answers q, and returns the solution and true. If the work exceeds the budget, attempt
+// returns the abandoned run and false. A question with the precision byType has no budget, because
+// the numbers of its instances and objects are polynomial in the size of the program.
 func (p *program) attempt(q question) (a *analysis, ok bool) {
 	end := p.work + budgetsInAttempt*p.budget
 	grantBudget := func() {
@@ -102,8 +107,8 @@ func (p *program) attempt(q question) (a *analysis, ok bool) {
 	return a, true
 }
 
-// lacks reports whether q needs more types than the solution a follows. It adds all types that q
-// needs to followed.
+// lacks reports whether q needs types that the solution a does not follow. It adds all the types
+// that q needs to the set followed.
 func (a *analysis) lacks(q question, followed map[string]bool) (lacks bool) {
 	needed := q.needs(a.known)
 	needed.add(a.leakingSummaries())
@@ -119,8 +124,8 @@ func (a *analysis) lacks(q question, followed map[string]bool) (lacks bool) {
 	return lacks
 }
 
-// cause returns a finding of the kind TooLarge for a run that was given up. It names the request
-// or process and the type that have taken the most work.
+// cause returns a finding of the kind TooLarge for an abandoned run. The finding names the request
+// or process, and the type, that have taken the most work.
 func (a *analysis) cause() Finding {
 	var heaviest *instance
 	for _, in := range a.insts {
@@ -143,7 +148,8 @@ func (a *analysis) cause() Finding {
 	return found
 }
 
-// heavyTypes returns the types of the objects that fill most of the sets, the heaviest first.
+// heavyTypes returns the types of the objects that account for most entries of the points-to sets.
+// The type with the most entries comes first.
 func (a *analysis) heavyTypes() (heavy []*ir.Type) {
 	pointers := make([]int, len(a.objects))
 	count := func(s *set) {

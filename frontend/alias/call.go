@@ -284,7 +284,8 @@ func (a *analysis) copyOf(x *crossing, p pointer, what string) pointer {
 		t, part, path = a.types.at(p.o.typ, p.path), p.path, ""
 	}
 	key := copyKey{p.o.class, part, site{x.in, x.at}, x.result}
-	if a.precision == byType && !a.judgesCrossings { // one copy for all entities, and one for all processes
+	if a.precision == byType && !a.judgesCrossings {
+		// All calls to entities share one copy, and all starts of processes share another.
 		key.site, key.result = site{}, x.at.starts
 	}
 	o := a.copied[key]

@@ -19,8 +19,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// Capacities returns the element types of the lists that stored states must keep the capacity of: those for which the program has
-// chosen a capacity beyond their length, those that it shortens and may extend again, and those whose capacity may decide a result.
+// Capacities returns the element types of the lists whose capacity must be preserved in stored
+// states. These are the lists to which the program has given a capacity beyond their length, the
+// lists that it shortens and may extend again, and the lists whose capacity may affect a result.
 func (r *Report) Capacities() []*ir.Type {
 	kept := r.listsInStates().kept
 	if r.a.p.Func("SfcSignal.release") != nil { // it cuts a list, which its model does not show

@@ -37,7 +37,8 @@ func (f *facts) check() []Finding {
 	return slices.Concat(out, f.constants(), f.stateCaps(), f.keys(), f.raised(), f.drafts(), f.parted())
 }
 
-// noticedCopies returns the findings about writes, for the crossings for which counts is true.
+// noticedCopies returns a finding for each copy that a write makes observable. It only examines the
+// crossings for which counts returns true.
 func (f *facts) noticedCopies(counts func(*crossing) bool) (out []Finding) {
 	f.findHolders()
 	edges := slices.DeleteFunc(slices.Clone(f.a.edges), func(e *edge) bool { return e.x.at.accept || !counts(e.x) })
@@ -51,8 +52,9 @@ func (f *facts) noticedCopies(counts func(*crossing) bool) (out []Finding) {
 	return append(out, f.concurrent(edges, out)...)
 }
 
-// crossing returns a finding if the program could observe that a call to another entity passes a copy, and not the
-// original object. e records which object is copied. It prefers a finding that is no guess.
+// crossing returns a finding if the program could observe that a call to another entity passes a
+// copy, and not the original object. e records which object is copied. Among several findings,
+// crossing prefers one whose Guess is empty.
 func (f *facts) crossing(e *edge) (found Finding, ok bool) {
 	isMove := sync.OnceValue(func() bool { return f.moved(e) })
 	f.eachFinding(e, func(g Finding) bool {
@@ -70,7 +72,8 @@ func (f *facts) crossing(e *edge) (found Finding, ok bool) {
 	return found, ok
 }
 
-// eachFinding calls yield for the writes that show the copy e, until yield returns false.
+// eachFinding calls yield with a finding for each write that makes the copy e observable, until
+// yield returns false.
 func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	if e.from.init && !f.written(f.family(e.to)) { // a constant, which the recipient does not write to
 		return
@@ -101,8 +104,9 @@ func (f *facts) eachFinding(e *edge, yield func(Finding) bool) {
 	}
 }
 
-// eachWrite is the part of eachFinding that looks at the writes of both sides. again is as for
-// looks. eachWrite returns false if yield has returned false.
+// eachWrite is the part of eachFinding that examines the writes of the sender and the recipient.
+// again says whether several recipients may get the same object. eachWrite returns false if yield
+// has returned false.
 func (f *facts) eachWrite(e *edge, again bool, yield func(Finding) bool) bool {
 	given, taken := f.sides(e)
 	chains := f.chains(given)
@@ -263,9 +267,9 @@ func (f *facts) again(e *edge) bool {
 	return false
 }
 
-// mayComeBack reports whether another call of the function that copies the object of e may copy the
-// same concrete object, although no frame holds the object meanwhile. The function may pass the
-// object to itself, or return it:
+// mayComeBack reports whether the function that makes the copy e may copy the same concrete object
+// again in another call, although no frame holds the object between the two calls. The function may
+// pass the object to itself recursively, or return the object to a caller that passes it in again:
 //
 //	for _, e := range entities {
 //		list = give(e, list)
@@ -292,7 +296,8 @@ func (f *facts) mayComeBack(e *edge) bool {
 	})
 }
 
-// runsOnce reports whether no loop, recursion or closure is around s, in its frame or a caller's.
+// runsOnce reports whether the operation s is outside of all loops, recursive calls and closures,
+// both in its own function and in the callers of that function.
 func runsOnce(s site) bool {
 	in := s.in
 	if in.f.follows(s.at, s.at, nil) || len(in.closures) > 0 || len(in.incoming) > 1 || in.merged {
@@ -391,7 +396,8 @@ func (f *facts) afterUp(o *object, marks func(*instance) []*op, u use, seen map[
 	}
 	seen[u] = true
 	f.a.spend(1)
-	if made := definition(u.v); f.forChecks && isClone(made) { // the age of its original does not matter
+	if made := definition(u.v); f.forChecks && isClone(made) {
+		// A clone is a new object, so it does not matter since when its original has existed.
 		return slices.ContainsFunc(marks(u.in), func(mark *op) bool { return u.in.f.follows(mark, u.at, made) })
 	}
 	for _, mark := range marks(u.in) {
@@ -399,7 +405,8 @@ func (f *facts) afterUp(o *object, marks func(*instance) []*op, u use, seen map[
 			return true
 		}
 	}
-	if f.forChecks && isAllocatedHere(u.v) { // whatever the callers pass is another concrete object
+	if f.forChecks && isAllocatedHere(u.v) {
+		// The object was allocated during this call, so no caller can have passed it in.
 		return false
 	}
 	for _, site := range u.in.incoming {

@@ -141,7 +141,8 @@ func (m model) sharedContext(params []*value) []*value {
 	}
 }
 
-// cancel stores the cause in the target, which is a local scope or the token of a shared one.
+// cancel stores the cause of a cancellation in target. The target is either the scope of a local
+// context, or the token that stands for a shared context.
 func (m model) cancel(target, cause *value) {
 	m.write(m.derive(target, withoutTokens), ".canceled.cause", cause)
 	m.emit(&op{kind: opSend, recv: target, args: []*value{cause}})

@@ -1,6 +1,7 @@
 // This file decides which calls of a function are analyzed apart.
 //
-// Invariant: within the budget, the instances below a root depend only on the code that the root calls. So no other code can make its analysis less precise.
+// Invariant: as long as the budget suffices, the instances below a root depend only on the code
+// that the root calls. So unrelated code cannot make the analysis of a root less precise.
 //
 // Each chain of calls from a root has its own instance, with these exceptions:
 //
@@ -8,7 +9,8 @@
 //   - Layers of functions that each call the next one twice have exponentially many chains. A function with too many chains from a
 //     root has one instance for each call in the source, and one for all calls from such functions. Other roots have their own.
 //   - A recursive call has the instance that is running.
-//   - If a run exceeds its budget all the same, the next one has a single instance of most functions; see merge.go.
+//   - If a run still exceeds its budget, the next run has a single instance of most functions; see
+//     merge.go.
 
 package alias
 
@@ -42,13 +44,17 @@ type instance struct {
 	merged   bool          // it or a caller stands for several chains of calls
 	task
 
-	writesUnknown bool // one of its writes has no event, because its memory is not followed
+	// writesUnknown says that one of the instance's writes is missing from events, because the run
+	// does not follow the memory that is written.
+	writesUnknown bool
 }
 
 // A tree is a root with the instances that it calls directly. A root is an instance that requests or other entities call, or that has no context.
 type tree struct {
-	depth int // the number of invocations above it that have an instance for each caller
-	spent int // units of work that it has taken
+	// depth is the number of invocations on the path to the root whose callees have a separate
+	// instance for each calling instance.
+	depth int
+	spent int // the units of work that have been spent on the tree
 
 	assumed bool // only the runner calls the root, if at all; see askErrorsForTexts
 }
@@ -66,7 +72,7 @@ type context struct {
 	nest          *nest
 	at            *op
 	shared, setup bool
-	merged        bool // for all direct calls
+	merged        bool // one instance serves all direct calls of fn
 }
 
 // maxChains is the number of chains that a function may have for each call of it, or of the most called function on the way. So a helper may

@@ -1,5 +1,5 @@
-// This file says which objects each question needs to know precisely. If a summary is among them,
-// the solver runs again; see summary.go.
+// This file determines which objects each question needs to know precisely. If one of these objects
+// is a summary, the solver runs again and follows its type; see summary.go.
 
 package alias
 
@@ -9,14 +9,15 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// neededForMeaning returns the objects that decide what a program means, beside those that
-// decide its calls.
+// neededForMeaning returns the objects that affect how the program is compiled. It omits the
+// objects that determine the targets of calls, because every run follows those.
 func (f *facts) neededForMeaning(o *Options) *objects {
 	needed := f.givenToOutside()
 	if f.a.precision < byType {
 		needed.add(f.crossed(o.isOptional).where(f.isChanged))
 	}
-	if f.hasSendOfProcess() { // it waits unless its transaction writes to a state
+	if f.hasSendOfProcess() {
+		// Such a send waits unless its transaction writes to the state of an entity.
 		needed.add(f.stateObjects().where(f.isChanged))
 	}
 	if o.Variables {
@@ -28,7 +29,7 @@ func (f *facts) neededForMeaning(o *Options) *objects {
 	return needed
 }
 
-// neededForCapacities returns the lists in states.
+// neededForCapacities returns the lists that the states of entities hold.
 func (f *facts) neededForCapacities() *objects {
 	return f.stateObjects().where(func(o *object) bool { return f.a.types.shape(o.typ) == listShape })
 }
@@ -59,7 +60,8 @@ func (f *facts) isChanged(o *object) bool {
 	return slices.ContainsFunc(f.writes[o], func(w *event) bool { return !w.in.setup })
 }
 
-// crossed returns the objects that pass the crossings for which counts is true.
+// crossed returns the objects that are passed at the crossings for which counts returns true,
+// including the objects that are reachable from them.
 func (f *facts) crossed(counts func(*crossing) bool) *objects {
 	passed := &set{}
 	for _, x := range f.a.crossings {
@@ -70,7 +72,8 @@ func (f *facts) crossed(counts func(*crossing) bool) *objects {
 	return f.a.objectsOf(reach(passed))
 }
 
-// inVariables returns the objects that package variables lead to.
+// inVariables returns the objects that are reachable from package variables, and the copies of such
+// objects that pure functions may return.
 func (f *facts) inVariables() *objects {
 	held := f.a.objectsOf(reach(f.a.variablesWhere(func(*ir.Var) bool { return true })))
 	for _, o := range f.a.objects {
@@ -91,7 +94,8 @@ func (a *analysis) variablesWhere(counts func(*ir.Var) bool) *set {
 	return variables
 }
 
-// examined returns the objects whose addresses are compared, and those whose capacity is asked for.
+// examined returns the objects whose addresses the program compares, and the lists that it passes
+// to cap.
 func (f *facts) examined() (compared, measured *objects) {
 	addresses, lists, sentinels := &set{}, &set{}, f.sentinels()
 	for _, in := range f.a.insts {
@@ -126,7 +130,8 @@ func (f *facts) givenToOutside() *objects {
 	return f.a.objectsOf(reach(given))
 }
 
-// usedIn returns the objects that the functions for which counts is true point to or copy.
+// usedIn returns the objects that certain functions point to, write to or copy. counts selects the
+// functions.
 func (f *facts) usedIn(counts func(*ir.Func) bool) *objects {
 	isIn := func(in *instance) bool {
 		return counts(in.f.fn) || slices.ContainsFunc(in.sourceCalls(), func(s site) bool { return counts(s.in.f.fn) })
@@ -146,7 +151,8 @@ func (f *facts) usedIn(counts func(*ir.Func) bool) *objects {
 	return used
 }
 
-// hasSendOfProcess reports whether a function that no request calls has a send that cannot wait.
+// hasSendOfProcess reports whether the program has a send that was lowered as non-waiting (SendNow)
+// in a function that only processes call, and no request.
 func (f *facts) hasSendOfProcess() bool {
 	requested, seen := map[*ir.Func]bool{}, map[*instance]bool{}
 	callees := func(in *instance) (all []*instance) {

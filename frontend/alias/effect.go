@@ -55,7 +55,10 @@ type facts struct {
 
 	mixed      *objects // see isMixed; computed on demand
 	inChannels *objects // see isInChannel; computed on demand
-	forChecks  bool     // see neverRead; only for the checks, so that the go statements of released programs keep their meaning
+	// forChecks enables refinements that remove false findings, such as neverRead. They apply only to
+	// the checks. In Decide, they could change whether a go statement of an already released program
+	// starts a goroutine or a process.
+	forChecks bool
 
 	excused func(write Place) bool // see Report.Excuse; may be nil
 
@@ -90,7 +93,8 @@ func (a *analysis) facts() *facts {
 	return f
 }
 
-// findHolders adds the facts about frames and goroutines, once. Only the rules about copies need them.
+// findHolders computes the facts about waiting frames and goroutines, unless it has already done
+// so. Only the rules about copies need these facts.
 func (f *facts) findHolders() {
 	if f.holders != nil {
 		return

@@ -8,9 +8,10 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// chainMethods has the methods that the functions which search a chain of errors call. None of
-// the functions calls Error. An outside function may return any error type of the program, so each
-// test of its error would otherwise cost an instance for each of those types.
+// chainMethods maps each function that searches a chain of errors to the methods that it calls. It
+// matters that none of these functions calls Error. An outside function may return any error type
+// of the program, so each test of such an error would otherwise need an instance of Error for each
+// of those types.
 var chainMethods = map[string][]string{
 	"go:errors.As":     {"As", "Unwrap"},
 	"go:errors.AsType": {"As", "Unwrap"},
@@ -18,9 +19,10 @@ var chainMethods = map[string][]string{
 	"go:errors.Unwrap": {"Unwrap"},
 }
 
-// searchChain applies the calls to methods that a function of chainMethods makes during the call o.
-// src has what the arguments lead to, and grows by what the methods return. Unwrap may return an
-// error that no argument holds, such as a package variable, so the search runs to a fixed point.
+// searchChain models the method calls that a function in chainMethods makes during the call o. src
+// holds the pointers that are reachable from the arguments, and searchChain adds the results of the
+// methods to it. Unwrap may return an error that no argument holds, such as a package variable, so
+// the search repeats until src stops growing.
 func (a *analysis) searchChain(in *instance, o *op, r *row, src *set) {
 	var found *value // the result of errors.AsType or errors.Unwrap
 	if len(o.dsts) > 0 {
@@ -70,8 +72,8 @@ func (a *analysis) unwrapOnce(in *instance, o *op, r *row, found *value) {
 	}
 }
 
-// targetOf returns the interface value that the call o of errors.AsType passes to methods As. The
-// value points to a new variable, whose contents become the result found.
+// targetOf returns the interface value that the call o of errors.AsType passes to the As methods of
+// errors. The value points to a new variable, whose contents flow into found, the result of o.
 func (a *analysis) targetOf(in *instance, o *op, found *value) *set {
 	key := fmt.Sprintf("target:%d:%p", in.id, o)
 	target := one(pointer{o: a.memory(key, allocated, found.typ, variable)})
@@ -83,9 +85,10 @@ func (a *analysis) targetOf(in *instance, o *op, found *value) *set {
 	return one(pointer{o: box})
 }
 
-// askErrorsForTexts applies the method Error of each error that points into a package variable. The
-// runner calls Error when it answers a request or stores an error, even if the program never does.
-// A write of the method to other memory stays within the request.
+// askErrorsForTexts analyzes a call of the Error method of each error that points into the memory
+// of a package variable. The runner calls Error when it answers a request or stores an error, even
+// if the program itself never does. Other errors need no such call, because a write by their Error
+// method has no effect beyond the request.
 func (a *analysis) askErrorsForTexts() {
 	constants := a.objectsOf(reach(a.variablesWhere(func(*ir.Var) bool { return true })))
 	for _, box := range a.objects {

@@ -1,18 +1,20 @@
-// This file keeps a cell in SSA form until it escapes: until the function takes its address, or a
-// closure captures it. The analysis is not flow-sensitive for memory. So if out were in memory from
-// its declaration on, the result of
+// This file keeps a cell, which is a variable on the heap, in SSA form until the cell escapes. A
+// cell escapes when the function takes its address, or when a closure captures it. The analysis is
+// not flow-sensitive for memory. So if out were in memory from its declaration on, the result of
 //
 //	out := *c
 //	out.Fees = maps.Clone(c.Fees)
 //	return &out
 //
-// would seem to refer to both maps. Instead, the form allocates out at &out, with its value there.
+// would seem to refer to both the original map and the clone. Instead, the SSA form allocates out
+// only at &out, and initializes it with the value that out has at that point.
 //
-// Invariant: while a cell is in SSA form, no pointer to it exists on any path to that point. So
-// only the function's own assignments change it.
+// Invariant: at a point where a cell is in SSA form, no path to that point has created a pointer to
+// the cell. So only the function's own assignments change the cell.
 //
-// Invariant: one operation allocates the cell, so it is one object, as it would be without this
-// file. If it escapes in both branches of an if statement, it is allocated before the branch.
+// Invariant: a single operation allocates the cell, so the cell is a single object, as it would be
+// if it were allocated at its declaration. If a cell escapes in both branches of an if statement,
+// it is allocated before the statement branches.
 
 package alias
 
@@ -31,15 +33,17 @@ type cellAt struct {
 
 // escapes says where the cells of a function are in SSA form.
 type escapes struct {
-	// delayed has the cells that are assigned before they escape. The others are allocated at their
-	// declarations, because SSA form would not make the analysis more precise for them.
+	// delayed holds the cells that are assigned to before they escape. All other cells are allocated
+	// at their declarations, because SSA form would not make their analysis more precise.
 	delayed   map[string]bool
 	unescaped map[*block]map[string]bool // the cells in SSA form at the start of each block
-	declared  map[cellAt]bool            // the block declares the cell after its last escape there
-	allocated map[cellAt]bool            // the cells that must be in memory at the end of a block
+	// declared says whether a block declares a cell after the cell's last escape in that block.
+	declared  map[cellAt]bool
+	allocated map[cellAt]bool // the cells that must be in memory at the end of a block
 }
 
-// findEscapes returns the escapes of the function, whose blocks must have been made.
+// findEscapes computes where the cells of the function escape. The blocks of the function must
+// already exist.
 func (b *builder) findEscapes() *escapes {
 	e := &escapes{
 		delayed: map[string]bool{}, unescaped: map[*block]map[string]bool{},
@@ -58,7 +62,8 @@ func (b *builder) findEscapes() *escapes {
 		}
 	}
 
-	// Each cell begins in SSA form wherever it is live. Its escapes then spread along the edges.
+	// Assume at first that each cell is in SSA form wherever it is live. Then propagate its escapes
+	// along the edges of the control-flow graph.
 	for _, k := range blocks {
 		e.unescaped[k] = map[string]bool{}
 		for _, name := range b.liveAt(k) {
@@ -88,7 +93,7 @@ func (b *builder) findEscapes() *escapes {
 	return e
 }
 
-// atStart returns the cells among the given ones that are in SSA form at the start of k.
+// atStart returns the cells in the set among that are in SSA form at the start of the block k.
 func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
 	unescaped := map[string]bool{}
 	for name := range e.unescaped[k] {
@@ -99,8 +104,9 @@ func (e *escapes) atStart(k *block, among map[string]bool) map[string]bool {
 	return unescaped
 }
 
-// allocateAtEnd records that a cell is in memory at the end of a block, with all that follows: the
-// successors get it in memory, so their other predecessors must allocate it too.
+// allocateAtEnd records that a cell is in memory at the end of a block, and propagates the
+// consequences. The cell is then in memory at the start of the block's successors, so the other
+// predecessors of those successors must allocate the cell too.
 func (e *escapes) allocateAtEnd(first cellAt) {
 	walk(first, e.allocated, func(end cellAt) (further []cellAt) {
 		for _, next := range end.block.succs {
@@ -119,8 +125,9 @@ func (e *escapes) allocateAtEnd(first cellAt) {
 	})
 }
 
-// hoistAllocations moves the allocations of each cell that has several into the blocks before them,
-// and reports whether there were any. Repeated, this ends at their nearest common dominator.
+// hoistAllocations finds the cells that are allocated in several blocks, and moves those
+// allocations into the preceding blocks. It reports whether it has moved any. Repeated calls leave
+// a single allocation, in the nearest common dominator of the blocks.
 func (e *escapes) hoistAllocations() (hoisted bool) {
 	sites := map[string][]*block{}
 	for at := range e.allocated {
@@ -142,8 +149,8 @@ func (e *escapes) hoistAllocations() (hoisted bool) {
 	return hoisted
 }
 
-// eachEscape goes through the steps of k. It calls change with false before a step that lets a cell
-// escape, and with true after one that declares a cell. It calls visit for each step.
+// eachEscape calls visit for each step of the block k. Before a step that lets a cell escape, it
+// calls change(name, false). After a step that declares a cell, it calls change(name, true).
 func eachEscape(k *block, change func(name string, isNew bool), visit func(ir.Step)) {
 	for _, step := range k.src.Steps() {
 		for _, name := range escaping(step) {
@@ -179,9 +186,10 @@ func escaping(step ir.Step) (names []string) {
 	return names
 }
 
-// assignedCells returns the function's own cells to which, or to whose parts, it assigns pointers.
-// It returns none for the functions of package concurrent, which have no file, because
-// Report.Escaping identifies their variables by the declarations.
+// assignedCells returns the local cells to which the function assigns pointers, either as a whole
+// or in a part. It returns no cells for the functions of package concurrent, which are those
+// without a file. Their cells must be allocated at the declarations, because Report.Escaping
+// identifies them that way.
 func (b *builder) assignedCells() map[string]bool {
 	cells := map[string]bool{}
 	if b.f.fn.File == "" || len(b.cells) == 0 {
@@ -222,8 +230,9 @@ func (b *builder) assignedBy(step ir.Step) []string {
 	}
 }
 
-// variable returns the name under which the form has a variable at the present step. The name of a
-// cell stands for a pointer to it, so its value in SSA form needs another name.
+// variable returns the name under which the SSA form tracks a variable at the current step. The
+// plain name of a cell stands for a pointer to the cell. So while a cell x is in SSA form, its
+// value is tracked under the name "*x".
 func (b *builder) variable(name string) string {
 	if b.unescaped[name] {
 		return "*" + name
@@ -246,7 +255,8 @@ func (b *builder) allocateCell(name string, v *value) {
 	b.cur.vars[name] = b.result(o, ir.PtrType(b.types[name]))
 }
 
-// allocateBefore allocates the cells in SSA form that must be in memory at a step.
+// allocateBefore allocates the cells that are still in SSA form, but must be in memory when step
+// runs.
 func (b *builder) allocateBefore(step ir.Step) {
 	if len(b.unescaped) == 0 {
 		return

@@ -84,11 +84,13 @@ func (a *analysis) libraryCall(in *instance, o *op, r *row) {
 			}
 		case 'W':
 			for p := range open(arg).all() {
-				if p.o.opaque { // it already stands for all that the library makes inside of it
+				if p.o.opaque {
+					// An opaque object already stands for all memory that the library allocates in it.
 					continue
 				}
 				a.decodeInto(p, fmt.Sprintf("dec:%d:%p", in.id, o))
-				if o.name == "go:errors.As" { // a decoder makes memory, but moves no pointers
+				if o.name == "go:errors.As" {
+					// errors.As also stores existing pointers, whereas a decoder only allocates memory.
 					a.fillAt(pointer{o: p.o}, src)
 				}
 			}
@@ -128,7 +130,7 @@ func (a *analysis) decodeInto(p pointer, key string) {
 	switch {
 	case p.o.kind == entity: // the library only gets a part of the state
 		places, prefix = a.types.leaves(a.types.at(p.o.typ, p.path)), p.path
-	case p.o.form == variable: // it may hold a list or map, but has no elements itself
+	case p.o.form == variable: // a variable may hold a list or map, but has no elements itself
 		places = a.types.leaves(p.o.typ)
 	default:
 		places = a.inner(p.o.typ)
@@ -140,8 +142,8 @@ func (a *analysis) decodeInto(p pointer, key string) {
 	}
 }
 
-// resultsOf returns what the func values in funcs hand to the library during its call o. The
-// library cannot reach the rest of what they capture.
+// resultsOf returns the pointers that the func values in funcs hand to the library during the
+// library call o. The library cannot reach any other memory that these func values capture.
 func (a *analysis) resultsOf(in *instance, o *op, funcs *set) *set {
 	results := &set{}
 	for _, callee := range in.called[o] {
@@ -149,7 +151,7 @@ func (a *analysis) resultsOf(in *instance, o *op, funcs *set) *set {
 			continue
 		}
 		if a.gets(callee.f.fn.Params, func(t *ir.Type) bool { return t.Kind == ir.FuncKind }) {
-			return reach(funcs) // an iterator may yield any of it
+			return reach(funcs) // an iterator may yield anything that it captures
 		}
 		for _, r := range callee.f.returns() {
 			for _, v := range r.args {
@@ -310,13 +312,14 @@ func (a *analysis) callBack(in *instance, o *op, v *value, src *set) {
 	}
 }
 
-// called applies a call that the library makes to f during the call o. method is the name by which
-// the library calls f, or "" for a func value.
+// called models a call that the library makes to f during the library call o. method is the name of
+// the method as which the library calls f, or "" if f is called through a func value.
 //
-// A func value may get any pointer of src, and so may the methods Is and As. Other methods get
-// lists of src, and values that the library has made, such as a fmt.State. The library gets the
-// results, so called adds the pointers in them to src. But an encoder or decoder consumes the
-// bytes of its methods, and only returns their errors.
+// A func value may receive any pointer in src as an argument, and so may the methods Is and As.
+// Other methods receive lists from src, and values that the library has created, such as a
+// fmt.State. The library receives the results of f, so called adds the pointers in the results to
+// src. Marshal and Unmarshal methods are an exception: an encoder or decoder consumes their bytes,
+// and passes only their errors on to its own caller.
 func (a *analysis) called(in *instance, o *op, f *ir.Func, method string, src *set) *instance {
 	callee := a.callee(in, o, f, false)
 	callee.readers.add(a.numbering.reader)
@@ -350,7 +353,8 @@ func (a *analysis) called(in *instance, o *op, f *ir.Func, method string, src *s
 	return callee
 }
 
-// streamMethods are the methods that the library hands a reader or writer of the program.
+// streamMethods lists the methods to which the library may pass one of the program's own readers or
+// writers.
 var streamMethods = []string{"ReadFrom", "WriteTo"}
 
 func isError(v *value) bool { return v != nil && v.typ.Kind == ir.Error }

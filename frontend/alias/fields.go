@@ -1,4 +1,5 @@
-// This file finds the writes to fields that the other side of a crossing never reads:
+// This file finds the writes that are harmless because the other side of a crossing never reads the
+// written field:
 //
 //	for _, row := range l.Rows { // a copy of the list, of which only N is read
 //		l.charge(row.N)          // writes to Fee in the original
@@ -31,10 +32,10 @@ func (b *builder) usedFields(name string) (paths []string) {
 	return paths
 }
 
-// A selection says how a function uses a variable.
+// A selection describes how a function uses a variable.
 type selection struct {
-	paths  []string // of the fields that it selects
-	copies []string // the variables that it is assigned to
+	paths  []string // the paths of the fields that the function selects
+	copies []string // the variables to which this variable is assigned
 	wholes int      // the number of other uses
 }
 
@@ -69,7 +70,8 @@ func (b *builder) findSelections() {
 	}
 }
 
-// partly translates e. If that loads a struct from memory, only the fields at paths count as read.
+// partly translates e. If e loads a struct from memory, only the fields that paths returns count as
+// read.
 func (b *builder) partly(e ir.Expr, paths func() []string) *value {
 	v := b.expr(e)
 	switch e := e.(type) {
@@ -87,8 +89,9 @@ func (b *builder) partly(e ir.Expr, paths func() []string) *value {
 	return v
 }
 
-// neverRead reports whether w assigns to a field, and nothing reads that field in one of the
-// objects. If isOrdered is set, earlier reads do not count. Clients can read all of a state.
+// neverRead reports whether w assigns to a field that nothing reads in any of the objects os. If
+// isOrdered is set, reads that happen before w do not count. The result is false if one of the
+// objects belongs to a state, because clients can read the whole state.
 func (f *facts) neverRead(os *objects, w *event, isOrdered bool) bool {
 	if !f.forChecks || w.at.kind != opStore || w.o.kind == entity || os.meets(f.state) {
 		return false
@@ -110,8 +113,9 @@ func (f *facts) neverRead(os *objects, w *event, isOrdered bool) bool {
 	return true
 }
 
-// mayReadAfter reports whether r may read a concrete object that has existed at the write w. Only
-// the order within one goroutine is known, and only for pointers that stay in variables.
+// mayReadAfter reports whether the read r may access a concrete object that already existed at the
+// time of the write w. The analysis knows the order of events only within one goroutine, and only
+// for pointers that were not loaded from memory. In all other cases, the result is true.
 func (f *facts) mayReadAfter(r, w *event) bool {
 	isConcurrent := len(f.sharers[r.o]) > 0 || f.started[r.o] != nil
 	spansWrite := during(r.in, r.at, w.in) && r.at.kind != opInvoke

@@ -56,7 +56,7 @@ type crossing struct {
 	result bool
 	copies map[pointer]pointer // the copies that it makes, by original
 
-	originals set // the keys of copies
+	originals set // the keys of the map copies
 }
 
 // giver returns the instance that has the originals: the callee if results are copied, or else the caller.
@@ -93,14 +93,14 @@ type analysis struct {
 	insts     []*instance
 	contexts  map[context]*instance
 	crosses   map[crossKey]*crossing
-	crossings []*crossing // the same in order
+	crossings []*crossing // the values of crosses, in order of creation
 	edges     []*edge
 	known     *facts // computed when the analysis is complete
 	edgeKeys  map[[2]int]*edge
 	queue     []*instance // those with pending operations
 	unfilled  []*edge
-	filled    map[pointer]bool // by fillArguments
-	linked    map[*object]bool // what it has put there
+	filled    map[pointer]bool // the places that fillArguments has filled
+	linked    map[*object]bool // the objects that fillArguments has put in those places
 	setup     bool             // package variables are being initialized
 }
 
@@ -297,7 +297,9 @@ func (in *instance) place(o *op) Place {
 func (a *analysis) fresh(in *instance, o *op, t *ir.Type) *object {
 	return cached(a.allocated, site{in, o}, func() *object {
 		switch {
-		case o.kind == opAlloc && in.f.fn.File != "": // Report.Escaping needs the variables of package concurrent
+		case o.kind == opAlloc && in.f.fn.File != "":
+			// Functions without a file belong to package concurrent. Their variables must not become
+			// summaries, because Report.Escaping needs them.
 			return a.newMemory(allocated, t, variable)
 		case o.kind == opBox && in.f.fn.File != "":
 			return a.newBox(allocated, t)
@@ -556,7 +558,9 @@ func (a *analysis) fromLibrary(in *instance, o *op, p pointer) {
 		t = u.Elem
 	}
 	if shape := a.types.shape(o.typ); p.o.kind == copied && (shape == listShape || shape == mapShape) {
-		a.contentsOf(pointer{o: p.o.class}, t) // so that the crossing copies them, and a write to them is found
+		// Give the original contents too. The crossing then copies these contents, so that the analysis
+		// finds a write to them.
+		a.contentsOf(pointer{o: p.o.class}, t)
 	}
 	a.put(in, o.dst, "", one(pointer{o: a.contentsOf(p, t), mem: true}))
 	a.put(in, o.dst, "", a.fitting(reach(one(p)), o.typ))

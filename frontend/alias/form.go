@@ -9,8 +9,9 @@
 //	}
 //	b.Put(xs)         // xs3 = phi(xs1, xs2); invoke B.Put(xs3)
 //
-// Some variables have no such form and stay in memory, where opLoad and opStore access them: those that closures capture
-// (cells), and those that may be used after a recovered panic. escape.go delays that for cells.
+// Some variables have no such form and stay in memory, where opLoad and opStore access them: those
+// that closures capture (cells), and those that may be used after a recovered panic. A cell may
+// still be in SSA form until it escapes; see escape.go.
 //
 // The algorithm is that of Braun et al., "Simple and Efficient Construction of Static Single Assignment Form" (2013). A
 // block is filled when its operations are translated. It is sealed, and its phis are complete, when all its predecessors
@@ -101,9 +102,9 @@ type op struct {
 	name          string // of opMapGet and opMapSet: see entry
 	place         string // of opFieldPtr, opElemPtr and opPart, if a list is there: see listPlace
 	path          string
-	paths         []string   // of opStruct; of a load, the only fields that are used, if known
+	paths         []string   // opStruct: the fields; a load: the only fields used, if known
 	compared      *ir.Type   // opUse: the immutable type whose values are compared, or nil
-	excluded      []*ir.Type // opCallFace: the dynamic types that do not get there
+	excluded      []*ir.Type // opCallFace: the dynamic types that the receiver cannot have
 	fn            *ir.Func
 	recv          *value
 	guard         *op     // opCall: the assertion that must hold for it to run, or nil
@@ -169,16 +170,18 @@ type builder struct {
 	escapes   *escapes
 	unescaped map[string]bool // the cells that are still in SSA form at the present step
 
-	copies  []structCopy
-	onEdges map[edgeValue]*value // the values that differ from those at the end of the block
-	places  map[selector]bool    // the targets of all assignments; computed on demand
+	copies []structCopy
+	// onEdges holds the values of variables on control-flow edges, where they differ from the values
+	// at the end of the edge's source block.
+	onEdges map[edgeValue]*value
+	places  map[selector]bool // the targets of all assignments; computed on demand
 
 	guards   map[[2]string]*op // by block and variable; see noteGuard
 	assigned map[string]int    // how often each variable has been assigned so far
 	means    map[string]string // the texts of variables, as far as the current block shows them; see text
 
 	selections map[string]*selection // by variable; computed on demand
-	lastLoad   *op                   // what the latest call of load has emitted, or nil
+	lastLoad   *op                   // the operation that the latest call of load emitted, or nil
 }
 
 // ops returns an iterator over all operations of f.

@@ -256,8 +256,8 @@ func (f *facts) read(in *instance, o *op) *set {
 	return nil
 }
 
-// runsBeside reports whether w may run in a goroutine or process that goes on beside the frames of
-// the crossing e. Otherwise the order of calls is the order in time.
+// runsBeside reports whether the write w may run in a goroutine or process that is concurrent with
+// the frames of the crossing e. If not, the order of the calls determines the order in time.
 func (f *facts) runsBeside(w *event, e *edge) bool {
 	for _, g := range f.startedAt {
 		if g.runs[w.in] != g.runs[e.x.in] {

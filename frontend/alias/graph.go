@@ -10,7 +10,8 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// Calls returns the call graph of the program, with a node for each instance. facts are those of the program.
+// Calls returns the call graph of the program, with a node for each instance. facts must describe
+// the same program.
 func (r *Report) Calls(facts *ir.Facts) *callgraph.Graph {
 	a := r.a
 	g := callgraph.New(a.p, facts)
@@ -79,7 +80,8 @@ func kindOf(o *op, callee *instance) callgraph.Kind {
 	return callgraph.Call
 }
 
-// Waiting reports for each function that the analysis has reached whether it may wait in any of its calling contexts.
+// Waiting reports for each function that the analysis has reached whether it may wait in any of its
+// calling contexts.
 func (r *Report) Waiting() map[*ir.Func]bool {
 	g := r.Calls(ir.Analyze(r.a.p))
 	all := map[*ir.Func]bool{}

@@ -52,7 +52,8 @@ func (b *builder) guardOf(i *ir.Call) *op {
 	return b.guardAt(k, receiver)
 }
 
-// guardAt returns the assertion that yields the variable x and leads into the block k, or nil.
+// guardAt returns the type assertion that defines the variable x and whose success leads into the
+// block k. It returns nil if there is no such assertion.
 func (b *builder) guardAt(k *block, x ir.Expr) *op {
 	name, ok := x.(*ir.Name)
 	if !ok || k.src == nil {
@@ -61,8 +62,9 @@ func (b *builder) guardAt(k *block, x ir.Expr) *op {
 	return b.guards[[2]string{k.src.Name, name.Name}]
 }
 
-// excludedTypes returns the dynamic types that the receiver of a call cannot have, because the only
-// way to the call leads through failed assertions of them, and through nothing else.
+// excludedTypes returns the dynamic types that the receiver of call cannot have. A type is excluded
+// if the only path to the call leads through a failed type assertion for that type, and nothing but
+// further failed assertions lies between that assertion and the call.
 func (b *builder) excludedTypes(call *ir.CallInterface) (excluded []*ir.Type) {
 	if box, ok := call.Recv.(*ir.Box); ok {
 		pointer, isNil := box.X.(*ir.Nil)

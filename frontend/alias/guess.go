@@ -1,4 +1,5 @@
-// This file tells the findings that rest on a guess from those that the analysis is sure of.
+// This file distinguishes the findings that may be false positives, called guesses, from the
+// findings that the analysis is sure of.
 
 package alias
 
@@ -18,10 +19,12 @@ const (
 	guessText      = "it depends on whether the error is returned or stored"
 )
 
-// guess returns why the analysis is not sure that the write w shows the copy e, or "".
+// guess returns the reason why the analysis is not sure that the write w makes the copy e
+// observable. It returns "" if the analysis is sure.
 func (f *facts) guess(e *edge, w *event) string {
 	switch {
-	case w.in.f.fn.File == "" && w.at.kind == opStore: // the copy of a lock or channel is useless
+	case w.in.f.fn.File == "" && w.at.kind == opStore:
+		// The write changes a lock or channel of package concurrent, and a copy of those is useless.
 		return f.guessOfWrite(w)
 	case e.x.at.kind == opSend || e.x.at.kind == opReceive || f.isInChannel(w.o):
 		return guessChannel
@@ -31,8 +34,8 @@ func (f *facts) guess(e *edge, w *event) string {
 	return f.guessOfWrite(w)
 }
 
-// isInChannel reports whether a channel of a process may hold something that leads to o. The
-// analysis cannot tell whether the sender has handed o over.
+// isInChannel reports whether o may be reachable from a value in a channel of a process. In that
+// case the analysis cannot tell whether the sender has given up its ownership of o.
 func (f *facts) isInChannel(o *object) bool {
 	if f.inChannels == nil {
 		sent := &set{}
@@ -49,8 +52,8 @@ func (f *facts) isInChannel(o *object) bool {
 	return f.inChannels.has(o)
 }
 
-// isUnordered reports whether w only counts as later than the copy e because a goroutine shares the
-// original.
+// isUnordered reports whether the only reason to assume that the write w happens after the copy e
+// is that a goroutine shares the original object.
 func (f *facts) isUnordered(e *edge, w *event) bool {
 	isShared := w.o == e.from && w.mem && len(f.sharers[w.o]) > 0 && !f.state.has(w.o)
 	return isShared && !f.mayFollow(e.x, site{w.in, w.at}, map[site]bool{})
@@ -67,7 +70,8 @@ func (f *facts) guessOfWrite(w *event) string {
 	switch {
 	case w.in.tree.assumed:
 		return guessText
-	case w.o.kind == global && w.path == "" && w.o.hostVar == "": // the program has taken its address
+	case w.o.kind == global && w.path == "" && w.o.hostVar == "":
+		// The write goes through a pointer to the variable itself, whose address the program took.
 		return ""
 	case w.effect == 'W' && !f.a.objectsOf(unboxed(f.a.all(w.in, w.val))).has(w.through):
 		return guessLibrary
@@ -95,8 +99,9 @@ func (in *instance) mixes() bool {
 	return false
 }
 
-// isMixed reports whether a pointer to o passes through an instance that mixes. The analysis may
-// then show the pointer at callers that never get it.
+// isMixed reports whether a pointer to o passes through an instance that stands for several chains
+// of calls; see instance.mixes. The analysis may then propagate the pointer to callers that never
+// receive it at run time.
 func (f *facts) isMixed(o *object) bool {
 	if f.mixed == nil {
 		pointers := &set{}

@@ -1,8 +1,9 @@
 // This file treats immutable types, such as decimals, as scalars.
 //
-// Nothing writes to the memory behind the fields of such a value, so sharing it and copying it are
-// the same, and the value has no leaves. A method such as Add then exchanges no pointers with its
-// callers, and has one instance. Only == can still tell a copy from its original.
+// Nothing writes to the memory that the fields of such a value point to. So sharing the value and
+// copying it have the same effect, and the analysis treats it as a value without pointers (it has
+// no leaves). A method such as Add then exchanges no pointers with its callers, and needs only one
+// instance. Only == can still tell a copy from its original.
 
 package alias
 
@@ -14,11 +15,11 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// knownImmutable has the immutable types that need no declaration.
+// knownImmutable lists the types that count as immutable even if the user does not declare them so.
 var knownImmutable = []string{"github.com/google/uuid.UUID", "uuid.UUID", "github.com/shopspring/decimal.Decimal"}
 
-// findImmutable notes the known and the declared immutable types, except those that have no
-// pointers anyway.
+// findImmutable records the types in knownImmutable and in declared as immutable. It skips the
+// types that contain no pointers anyway.
 func (ts *types) findImmutable(declared []string) {
 	found := map[*ir.TypeDef]bool{}
 	for _, d := range ts.p.Types {
@@ -48,8 +49,9 @@ func (ts *types) immutableIn(t *ir.Type) *ir.Type {
 	return ir.FindType(ts.p, t, false, ts.convertsToImmutable)
 }
 
-// convertsToImmutable reports whether t has the fields of an immutable type, as Money has after
-// "type Money decimal.Decimal". A conversion gives it pointers that the analysis does not see.
+// convertsToImmutable reports whether t has the same fields as an immutable type, as Money has
+// after "type Money decimal.Decimal". Converting the immutable type to t yields a value with
+// pointers that the analysis does not see.
 func (ts *types) convertsToImmutable(t *ir.Type) bool {
 	_, d := ts.under(t)
 	isSame := func(x, y *ir.FieldDef) bool { return x.Name == y.Name && x.Type.Equal(y.Type) }
@@ -74,7 +76,8 @@ func (b *builder) inImmutable(place ir.Expr) bool {
 	return b.a.types.isImmutable(t) || b.inImmutable(field.X)
 }
 
-// writeReceiver emits a write to the receiver, if that is a pointer to an immutable type.
+// writeReceiver emits a write to the receiver if the function is a method of an immutable type with
+// a pointer receiver.
 func (b *builder) writeReceiver() {
 	fn := b.f.fn
 	if len(fn.Params) == 0 || fn.Params[0].Type.Kind != ir.PtrKind {
@@ -87,8 +90,9 @@ func (b *builder) writeReceiver() {
 	}
 }
 
-// noteComparison records that the current step compares the values of the operands. A comparison
-// with the zero value gives the same result for copies.
+// noteComparison records that the current step compares the operands, if they contain an immutable
+// type. It ignores a comparison with the zero value, which gives the same result for a copy as for
+// its original.
 func (b *builder) noteComparison(operands ...ir.Expr) {
 	isZero := func(x ir.Expr) bool {
 		literal, isLiteral := x.(*ir.StructLit)

@@ -22,7 +22,8 @@ func (f *form) liveAfter(o *op) map[*value]bool {
 
 // computeLive sets f.live by the usual backward data-flow analysis.
 func (f *form) computeLive() {
-	live := map[*op]map[*value]bool{} // f must not keep a part of it if the budget ends
+	// Assign f.live only at the end, so that f keeps no partial result if the budget runs out.
+	live := map[*op]map[*value]bool{}
 	in := make([]map[*value]bool, len(f.blocks))
 	for i := range in {
 		in[i] = map[*value]bool{}
@@ -207,7 +208,8 @@ func (f *form) linkSince(x, u *op, v *value, seen map[*value]bool) bool {
 	return true // loaded from memory: unknown
 }
 
-// isAllocatedHere reports whether the pointer v refers to what its own call has allocated.
+// isAllocatedHere reports whether the pointer v refers to memory that the current call of its
+// function has allocated.
 func isAllocatedHere(v *value) bool {
 	d := definition(v)
 	if d == nil {

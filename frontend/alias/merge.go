@@ -1,7 +1,8 @@
-// This file decides which functions have a single instance in a run that is less precise.
+// This file decides which functions have a single instance in a run with reduced precision.
 //
 // Invariant: merging does not change which calls wait or reach entities, or which channels are
-// signals. So a function keeps its contexts if its callers can hand it such code or a channel:
+// signals. So a function keeps its separate calling contexts if its callers can pass it a channel,
+// or code that waits or reaches an entity:
 //
 //	func total(lines []*Line) int // merged
 //	func retry(f func() error)    // not merged, if a function of the type of f waits
@@ -21,14 +22,15 @@ func (a *analysis) merges(fn *ir.Func) bool {
 		return false
 	}
 	return cached(a.mergeable, fn, func() bool {
-		isContext := func(l *ir.Local) bool { return l.Type.Name == "sfc.Context" } // it is only read
+		// Contexts do not count, because they are only read.
+		isContext := func(l *ir.Local) bool { return l.Type.Name == "sfc.Context" }
 		params := slices.DeleteFunc(slices.Clone(fn.Params), isContext)
 		return !a.gets(slices.Concat(params, fn.Results, fn.Captures), a.maySuspend)
 	})
 }
 
-// maySuspend reports whether the use of a value of type t may wait or reach an entity, depending
-// on the value.
+// maySuspend reports whether using a value of type t may wait or reach an entity for some values of
+// that type.
 func (a *analysis) maySuspend(t *ir.Type) bool {
 	shape := a.types.shape(t)
 	if shape != funcShape && shape != ifaceShape {

@@ -69,8 +69,8 @@ func (f *facts) outsideFields(e *edge) bool {
 	})
 }
 
-// behindVariables returns the objects that the variables which are live after s lead to, other than
-// through a field of an entity.
+// behindVariables returns the objects that are reachable from the variables that are live after s.
+// It ignores paths that lead through a field of an entity.
 func (f *facts) behindVariables(s site) map[*object]bool {
 	return cached(f.inFrames, s, func() map[*object]bool {
 		found := map[*object]bool{}

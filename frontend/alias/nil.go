@@ -1,18 +1,19 @@
-// This file follows the tests for nil with which a function copies a struct deeply:
+// This file takes into account the nil checks that a function makes when it deep-copies a struct:
 //
 //	out := *c
 //	if c.Fees != nil {
 //		out.Fees = maps.Clone(c.Fees)
 //	}
 //
-// On the edge that skips the clone, out.Fees is nil. So the form clears the field on that edge, and
-// afterwards out does not seem to refer to the map of c.
+// On the control-flow edge that skips the clone, out.Fees is nil. So the SSA form clears the field
+// on that edge. After the if statement, out then no longer seems to refer to the map of c.
 //
-// Invariant: a field is only cleared if it has the value that the test has found to be nil. That
-// holds if the test reads the field itself. If the test reads the original, as above, neither the
-// field of the copy, nor the variable c, nor the memory behind c may have changed since the copy.
-// Only the complete forms show that, so the form clears the field in any case, and
-// confirmNilTests turns that operation into a plain copy if something may have changed.
+// Invariant: a field is cleared only if it holds the value that the test found to be nil. This is
+// always so if the test reads the field itself. If the test reads the original, as above, three
+// things must be unchanged since the copy: the field of the copy, the variable c, and the memory
+// that c points to. This can only be checked once the SSA forms of the functions are complete. So
+// the builder always emits the operation that clears the field, and confirmNilTests later turns
+// that operation into a plain copy if something may have changed.
 
 package alias
 
@@ -26,7 +27,8 @@ import (
 // writingEffects has the kinds of ir.Effect that change memory.
 const writingEffects = "wWbpsk"
 
-// A selector is a variable with the fields that an expression selects, also through pointers.
+// A selector is a variable followed by a sequence of field selections, such as c.Address.Lines. The
+// selections may go through pointers.
 type selector struct {
 	root   string
 	global bool   // root is a package variable
@@ -41,10 +43,11 @@ type structCopy struct {
 	root     *value // the value of from.root at the copy; nil for a package variable
 }
 
-// A nilTest is the test of an original, after which the form clears a field of its copy.
+// A nilTest is a nil check on a field of a struct that has been copied. After the check, the SSA
+// form clears the same field of the copy.
 type nilTest struct {
 	structCopy
-	tested  string // the path from the root of the original
+	tested  string // the path of the tested field, starting at from.root
 	rootNow *value // the value of from.root at the test
 	clears  *op    // the opUpdate that sets the field of the copy to nil
 }
@@ -73,10 +76,11 @@ func (b *builder) selectorOf(e ir.Expr) (selector, bool) {
 	return selector{}, false
 }
 
-// isInSSA reports whether the form has the value of a variable at the present step.
+// isInSSA reports whether a variable is in SSA form at the current step, and not in memory.
 func (b *builder) isInSSA(name string) bool { return !b.cells[b.variable(name)] }
 
-// rootOf returns the value of the variable of s, and reports whether the form can follow it.
+// rootOf returns the SSA value of the variable at the root of s, or nil for a package variable. It
+// also reports whether the SSA form can track that variable.
 func (b *builder) rootOf(s selector) (*value, bool) {
 	if s.global || !b.isInSSA(s.root) {
 		return nil, s.global
@@ -85,7 +89,8 @@ func (b *builder) rootOf(s selector) (*value, bool) {
 	return v, v != nil
 }
 
-// noteCopy must be called before the variable name gets v, the value of the expression from.
+// noteCopy records the assignment "name = from" if it copies a struct. v is the value of from.
+// noteCopy must be called before v is assigned to the variable.
 func (b *builder) noteCopy(name string, from ir.Expr, v *value) {
 	if v == nil || b.a.types.shape(v.typ) != structShape {
 		return
@@ -99,7 +104,7 @@ func (b *builder) noteCopy(name string, from ir.Expr, v *value) {
 	}
 }
 
-// noteNilTest clears the fields that are nil if the branch is taken.
+// noteNilTest clears the fields that are known to be nil if the condition of branch is true.
 func (b *builder) noteNilTest(branch *ir.If) {
 	test, isTest := branch.Cond.(*ir.IsNil)
 	if !isTest || branch.Then == branch.Else || b.f.fn.File == "" { // package concurrent has no files
@@ -127,9 +132,9 @@ func (b *builder) noteNilTest(branch *ir.If) {
 	}
 }
 
-// clearOnEdge sets a field of a variable to nil on the edge from the present block to another. It
-// only does so if the function assigns to the field, and still uses the variable. Otherwise it
-// returns nil.
+// clearOnEdge sets the field at path of the variable name to nil, on the edge from the current
+// block to the block to. It returns the operation that it emits. It does nothing and returns nil
+// unless the function assigns to the field somewhere, and the variable is live after the edge.
 func (b *builder) clearOnEdge(to *block, name, path string) *op {
 	isField := func(l leaf) bool { return l.path == path && path != "" }
 	if !slices.ContainsFunc(b.a.types.leaves(b.types[name]), isField) || !b.isInSSA(name) {
@@ -166,8 +171,8 @@ func (b *builder) readOnEdge(e edgeValue) *value {
 	return b.read(e.variable, e.from)
 }
 
-// confirmNilTests lets the fields keep their values if a test of their original says nothing about
-// them. It must be called before f is analyzed.
+// confirmNilTests undoes the clearing of a field of a copy if the nil check on the original proves
+// nothing about that field. It must be called before f is analyzed.
 func (p *program) confirmNilTests(f *form) {
 	for _, t := range f.nilTests {
 		isSameRoot := t.from.global || isStill(t.rootNow, t.root, t.tested)
@@ -179,7 +184,7 @@ func (p *program) confirmNilTests(f *form) {
 }
 
 // opsBetween returns the operations of f that may run after the original is loaded, and before the
-// test. There are none for a parameter, which is not in memory.
+// test. If the original is a parameter, the result is empty, because a parameter is not in memory.
 func (t nilTest) opsBetween(f *form) []*op {
 	load := t.value.def
 	return slices.DeleteFunc(slices.Clone(f.list), func(o *op) bool {
@@ -187,7 +192,8 @@ func (t nilTest) opsBetween(f *form) []*op {
 	})
 }
 
-// isStill reports whether the part of v at path is that of original, on all paths to v.
+// isStill reports whether the part of v at path is unchanged from the same part of original, on all
+// control-flow paths to v.
 func isStill(v, original *value, path string) bool {
 	same := true
 	walk(v, map[*value]bool{original: true}, func(v *value) []*value {
@@ -205,7 +211,7 @@ func isStill(v, original *value, path string) bool {
 }
 
 // mayAssign reports whether the operations, or the functions that they call, may change a package
-// variable or a field in memory that has one of the names in path.
+// variable, or a field in memory whose name occurs in path.
 func (p *program) mayAssign(ops []*op, path string) bool {
 	seen := map[*ir.Func]bool{}
 	for ; len(ops) > 0; ops = ops[1:] {
@@ -221,7 +227,8 @@ func (p *program) mayAssign(ops []*op, path string) bool {
 	return false
 }
 
-// opMayAssign is the part of mayAssign for one operation, without the body of a callee.
+// opMayAssign is like mayAssign for a single operation, but does not look into the body of a
+// callee.
 func (p *program) opMayAssign(o *op, path string) bool {
 	hasField := func(prefix string, t *ir.Type) bool {
 		return slices.ContainsFunc(p.types.leaves(t), func(l leaf) bool {

@@ -1,4 +1,4 @@
-// This file has what the solver knows of a program before it runs.
+// This file holds the information about a program that is computed before the solver runs.
 
 package alias
 
@@ -12,25 +12,29 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// A program has what all runs of the solver on one program share.
+// A program holds the data that all runs of the solver on one program share.
 type program struct {
 	pureVariables map[string]pure.Variables // see Options
 
 	meter
 	p      *ir.Program
 	types  *types
-	models bool // false to analyze all of package concurrent, which tests the models
+	models bool // if false, package concurrent is analyzed from source, to test its models
 	budget int  // for each run of the solver
-	// judgesCrossings says that the meaning depends on where an entity has got a copy.
+	// judgesCrossings says that the way in which the program is compiled depends on the crossing at
+	// which an entity has received a copy. Even the least precise run must then keep the copies of
+	// different crossings apart.
 	judgesCrossings bool
 
 	// Caches:
-	byTypes                           func() *ir.Facts
-	scopes                            map[*ir.Func]*ir.Scope
-	forms                             map[*ir.Func]*form
-	rows                              map[string]*row
-	asserted                          map[string]bool // see isAsserted
-	sdks, selected                    map[string]bool // import paths; fields, each with its type
+	byTypes  func() *ir.Facts
+	scopes   map[*ir.Func]*ir.Scope
+	forms    map[*ir.Func]*form
+	rows     map[string]*row
+	asserted map[string]bool // see isAsserted
+	// sdks holds the import paths of SDKs. selected holds the fields that the program selects, each as
+	// its name and type. See findSelected.
+	sdks, selected                    map[string]bool
 	suspending                        map[string]bool // see maySuspend
 	closed, detaches, deep, mergeable map[*ir.Func]bool
 	usages                            map[*ir.Func]usage

@@ -10,8 +10,9 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// pureCall applies the call o of a pure function, which r describes. The function may store new
-// memory, and any memory of its arguments, in its results and wherever it may write.
+// pureCall models the call o of a pure function, which r describes. The function may store pointers
+// in its results, and in all places that it may write to. These pointers may refer to new memory,
+// or to any memory of its arguments.
 func (a *analysis) pureCall(in *instance, o *op, r *row) {
 	given := &set{}
 	for _, v := range o.args {
@@ -38,8 +39,10 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 			}
 		}
 	}
-	// The runner copies the lists of package variables, so that the caller can change a result.
-	// That is only right if the result is a new list in plain Go.
+	// If a result contains a list of a package variable, the runner copies that list, so that the
+	// caller can change the result. The copy only matches plain Go if the function returns a new list
+	// there too. So if the function may return an argument, the result keeps referring to the original
+	// list.
 	keepsLists := in.setup || a.pureVariables[o.name].ReturnsArgument
 	returned := given.filter(func(p pointer) bool { return !p.o.init || keepsLists || a.types.shape(p.o.typ) != listShape })
 	old := a.objectsOf(given)
@@ -63,7 +66,7 @@ func (a *analysis) pureCall(in *instance, o *op, r *row) {
 		}
 	}
 	for contents, variable := range a.pureVariables[o.name].Returned {
-		for _, prefix := range []string{":", ":ptr "} { // of the keys that tree and decoded use
+		for _, prefix := range []string{":", ":ptr "} { // as in the keys that tree and decoded use
 			if copied := a.byKey[key+prefix+contents]; copied != nil {
 				copied.pureVar = variable
 			}
@@ -81,8 +84,8 @@ func (w *event) place() Place {
 	return at
 }
 
-// Excuse calls excused for each write that [Report.Check] would report. If that returns true, the
-// search goes on as if the write did not exist. Excuse does not change the findings of r.
+// Excuse calls excused for each write that [Report.Check] would report. If excused returns true,
+// the search continues as if the write did not exist. Excuse does not change the findings of r.
 func (r *Report) Excuse(excused func(write Place) bool) {
 	trial := *r
 	trial.excused = excused

@@ -1,8 +1,9 @@
 // This file has the entry points, which ask the solver three questions:
 //
-//  1. What does the program mean? This question always gets an answer, if need be a less precise one.
-//  2. Which lists keep their capacity in states? Beyond the budget, all of them do.
-//  3. Where can the program notice a copy? Beyond the budget, the answer is a warning.
+//  1. What does the program mean, that is, how must it be compiled? This question always gets an
+//     answer, with reduced precision if necessary.
+//  2. Which lists keep their capacity in stored states? If the budget runs out, all lists do.
+//  3. Where can the program notice a copy? If the budget runs out, the answer is a warning.
 //
 // Invariant: no answer depends on a later question, so the IR does not depend on the checks.
 
@@ -16,25 +17,31 @@ import (
 	"github.com/stateful-entities/sfc/ir"
 )
 
-// Options say what [Decide] knows of a program, and what is still open in its meaning.
+// Options tell [Decide] what is known about a program, and which decisions about its compilation
+// are still open.
 type Options struct {
 	// Plain has the names of the library types whose values contain no pointers.
 	Plain map[string]bool
 	// Immutable has the types that the user has declared immutable, such as example.com/money.Amount.
 	Immutable []string
 
-	// PureVariables describes the variables of each pure extern.
+	// PureVariables describes the package variables that each pure function uses, by the name of its
+	// extern.
 	PureVariables map[string]pure.Variables
 
-	// Optional reports whether a start can become a goroutine. It may be nil.
+	// Optional reports whether a step that starts a process could start a goroutine instead. It may be
+	// nil.
 	Optional func(ir.Step) bool
-	// Tentative reports whether a function gets another form if it has a finding. It may be nil.
+	// Tentative reports whether a function will be compiled differently if the analysis has a finding
+	// in it. It may be nil.
 	Tentative func(*ir.Func) bool
-	// Variables says that code gets another form if it writes to the memory of package variables.
+	// Variables says that code will be compiled differently if it writes to the memory of package
+	// variables, so that Decide must report such writes.
 	Variables bool
 
-	// Decide records here what it has needed, so that a call for the same source, after another
-	// lowering, does not repeat the attempts that were in vain.
+	// In these fields, Decide records the precision and the types that it needed, and why it reduced
+	// the precision. When the same source has been lowered again, the next call of Decide then skips
+	// the attempts that have already failed.
 	precision precision
 	followed  map[string]bool
 	cause     Finding
@@ -52,9 +59,9 @@ func Check(p *ir.Program, plain map[string]bool) *Report {
 	return r
 }
 
-// Decide finds what the program p means: its calls, and the memory that it cannot copy. The
-// findings of the report are only those that o asks for. If Decide had to be less precise, one of
-// them has the kind TooLarge.
+// Decide computes the facts that determine how the program p is compiled: the targets of its calls,
+// and the memory that must not be copied. The report contains only the findings that o asks for. If
+// Decide had to reduce its precision, there is also a finding of the kind TooLarge.
 func Decide(p *ir.Program, o *Options) *Report { return newProgram(p, o, true).decide(o) }
 
 func (p *program) decide(o *Options) *Report {
@@ -105,7 +112,8 @@ func (f *facts) decisions(o *Options) (found []Finding) {
 	return found
 }
 
-// sharedByType returns a finding for each optional start that passes memory which is ever changed.
+// sharedByType returns a finding for each start of a process that could start a goroutine instead,
+// if the start passes memory that the program changes anywhere.
 func (f *facts) sharedByType(o *Options) (found []Finding) {
 	for _, x := range f.a.crossings {
 		if !o.isOptional(x) {
@@ -121,9 +129,9 @@ func (f *facts) sharedByType(o *Options) (found []Finding) {
 
 // Check replaces r.Findings by the places where the program may differ from plain Go.
 //
-// If the search exceeds its budget, Check leaves out the heavy types, so that it stays sure of the
-// others. It then tries the heavy types with less precision. If that fails too, one finding has the
-// kind TooLarge.
+// If the search exceeds its budget, Check repeats it without the most expensive types, so that the
+// results for all other types stay precise. It then checks the expensive types with reduced
+// precision. If that search also exceeds its budget, Check adds a finding of the kind TooLarge.
 func (r *Report) Check() {
 	defer func() { r.Findings, r.Work = distinct(r.Findings), r.a.work }()
 	r.Findings = nil
@@ -169,12 +177,12 @@ func (r *Report) check(precision precision, counts func(*object) bool) (*analysi
 
 // A listReport is the answer to the question about capacities.
 type listReport struct {
-	solution           *analysis           // nil if it has exceeded the budget
-	kept               map[string]*ir.Type // the element types, by their text; nil until it is asked
+	solution           *analysis           // nil if the run exceeded the budget
+	kept               map[string]*ir.Type // the element types, by their text; nil until computed
 	grown, reallocated []Finding
 }
 
-// listsInStates answers the question about capacities, once.
+// listsInStates determines which lists keep their capacity in stored states. It caches the result.
 func (r *Report) listsInStates() listReport {
 	if r.lists.kept == nil && r.a.precision == byContext {
 		r.a.attempt(question{
@@ -188,7 +196,9 @@ func (r *Report) listsInStates() listReport {
 			},
 		})
 	}
-	if r.lists.kept == nil { // a list that keeps its capacity behaves as in Go, so nothing is reported
+	if r.lists.kept == nil {
+		// There is no precise answer, so all lists keep their capacity. Such lists behave as in Go, so
+		// there is nothing to report.
 		f := r.a.known
 		for o := range f.stateObjects().all() {
 			f.keep(o)

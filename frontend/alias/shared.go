@@ -22,7 +22,8 @@ func (a *analysis) isClosed(fn *ir.Func) bool {
 }
 
 // printsScalar reports whether fn is a method that formats or encodes a receiver without pointers.
-// If the library calls such a method, it gets nothing of the library's caller.
+// When a library function calls such a method, the method receives no pointers from the caller of
+// the library function.
 func (a *analysis) printsScalar(fn *ir.Func) bool {
 	f, name := a.form(fn), fn.Name[strings.LastIndexByte(fn.Name, '.')+1:]
 	prints := name == "Format" || strings.HasPrefix(name, "Marshal")

@@ -1,14 +1,15 @@
 // This file lets a run of the solver follow only the memory that its question is about.
 //
-// All memory of a type that is not followed is one object, the summary of the type. Crossings do
-// not copy a summary, so it costs next to nothing. But a summary still shows whether memory of its
-// type crosses, is stored or is written to. A question finds the summaries that are too coarse for
-// it, and the solver runs again and follows their types; see demand.go.
+// All memory of a type that is not followed is represented by a single object, the summary of the
+// type. Crossings do not copy a summary, so it costs almost nothing. But a summary still shows
+// whether memory of its type is passed at a crossing, stored or written to. After a run, each
+// question finds the summaries that are too coarse for its answer. The solver then runs again and
+// follows the types of those summaries; see demand.go.
 //
-// Invariant: in a finished solution, summaries only point to summaries. So no pointer to another
-// object has passed through a summary, and the solution knows as much about the other objects as
-// one that follows all types. For example, whoever follows *Line also follows []*Line. The least
-// precise run keeps the invariant only for the objects that it needs.
+// Invariant: in a finished solution, summaries point only to summaries. So no pointer to an
+// ordinary object has passed through a summary, and the solution knows as much about the ordinary
+// objects as a solution that follows all types. For example, a run that follows *Line must also
+// follow []*Line. The least precise run keeps the invariant only for the objects that it needs.
 
 package alias
 
@@ -32,9 +33,10 @@ func (ts *types) memoryName(t *ir.Type) string {
 	})
 }
 
-// follows reports whether the objects with contents of type t are kept apart. Every run follows
-// what may decide a call, drafts, and the types of Go's library and of package concurrent. The
-// least precise run only follows the calls that may wait or reach an entity.
+// follows reports whether the objects with contents of type t are kept apart, instead of being
+// merged into a summary. Every run follows the memory that may determine the target of a call,
+// drafts of entities, and the types of Go's library and of package concurrent. The least precise
+// run follows the targets of calls only if the calls may wait or reach an entity.
 func (a *analysis) follows(t *ir.Type) bool {
 	matters := func(part *ir.Type) bool {
 		switch a.types.shape(part) {
@@ -79,8 +81,8 @@ func (ts *types) leadsTo(t *ir.Type, is func(*ir.Type) bool, seen map[string]boo
 	return false
 }
 
-// behind returns a function that reports whether an object has one of the types, or a type that
-// these lead to. Whoever follows such an object must follow one of the types.
+// behind returns a function that reports whether the type of an object is in list, or is reachable
+// from a type in list. A run that follows such an object must also follow one of the listed types.
 func (ts *types) behind(list []*ir.Type) func(*object) bool {
 	names, seen := map[string]bool{}, map[string]bool{}
 	for _, t := range list {
@@ -100,8 +102,9 @@ func (a *analysis) newMemory(kind objectKind, t *ir.Type, form memory) (o *objec
 	return o
 }
 
-// newBox returns a new interface value that holds a t, or one of the library if t is an interface
-// type. Only the least precise run has summaries of these.
+// newBox returns a new interface value that holds a t. If t is itself an interface type, the result
+// stands for a value that the library has created. Only the least precise run merges interface
+// values into summaries.
 func (a *analysis) newBox(kind objectKind, t *ir.Type) (o *object) {
 	if a.precision < byType || a.follows(t) {
 		o = a.newObject(kind, t)
@@ -117,8 +120,9 @@ func (a *analysis) memory(key string, kind objectKind, t *ir.Type, form memory) 
 	return cached(a.byKey, key, func() *object { return a.newMemory(kind, t, form) })
 }
 
-// leakingSummaries returns the summaries that break the invariant. Types alone do not show them
-// all: a []*int may point to the fields of a struct that is followed.
+// leakingSummaries returns the summaries that break the invariant of this file, because they point
+// to ordinary objects. Types alone do not reveal all such summaries. For example, the elements of a
+// []*int may point to the fields of a struct whose type is followed.
 func (a *analysis) leakingSummaries() *objects {
 	leaking := &objects{a: a}
 	leaks := func(p pointer) bool {

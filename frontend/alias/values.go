@@ -1,5 +1,6 @@
-// This file tells the rules of package frontend which interface values and func values get where.
-// Every run of the solver follows these values, though the least precise one only by their types.
+// This file tells the rules in package frontend where interface values and func values can flow.
+// Every run of the solver follows these values, but the least precise run distinguishes them only
+// by their types.
 
 package alias
 
@@ -54,7 +55,7 @@ func (d dynamicValues) InFunc(fn *ir.Func) (values []callgraph.Value, known bool
 		for _, h := range slices.Concat(in.vals...) {
 			roots.add(h.set)
 		}
-		for _, callees := range in.called { // A result crosses even if the caller discards it.
+		for _, callees := range in.called { // A result is copied even if the caller discards it.
 			for _, callee := range callees {
 				roots.add(d.results(callee))
 			}
@@ -82,7 +83,7 @@ func (d dynamicValues) Exposed() []callgraph.Value {
 		}
 		for o := range in.f.ops() {
 			isError := o.kind == opBox && ir.Implements(d.a.p, o.typ, ir.Basic(ir.Error))
-			if isError { // The server asks for its text wherever it ends a transaction.
+			if isError { // The server calls Error wherever an error ends a transaction.
 				roots.add(d.a.all(in, o.dst))
 			}
 			if !d.exposes(in, o) {
@@ -116,8 +117,9 @@ func (d dynamicValues) ChangesFields(fn *ir.Func) bool {
 	})
 }
 
-// behind returns the values that the roots lead to, also through signals. It does not look into
-// the objects for which skip, if not nil, is true.
+// behind returns the interface values and func values that are reachable from roots, including
+// through signals. If skip is not nil, behind does not look into the objects for which skip returns
+// true.
 func (d dynamicValues) behind(roots *set, skip func(*object) bool) (values []callgraph.Value) {
 	visit := func(o *object) (next []*object) {
 		if skip != nil && skip(o) {
