@@ -187,8 +187,7 @@ func TestFolderReturnsWithLostHeartbeats(t *testing.T) {
 			d.timing.noteEvery = 0
 			late := d.start("")
 			d.idle(late)
-			// Kill only the standby, and do not stop the leader gracefully: a leader that stops writes a
-			// batch.
+			// By now late is the leader. Kill it, because a leader that stops gracefully writes a batch.
 			late.kill()
 
 			d = d.with(synced)
