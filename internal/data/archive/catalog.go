@@ -20,10 +20,10 @@ type Catalog struct {
 
 	store    Store
 	byID     map[ID]*Timeline
-	findings map[Object]bool // without their sizes
+	findings map[Object]bool // the objects that store findings, with Size 0
 	packed   packed
-	emptied  []Object // To a writer, they count as missing.
-	began    Time     // the listing
+	emptied  []Object // objects too short to be valid; a writer treats them as missing
+	began    Time     // when the listing began
 }
 
 // Latest is a time after all commits.
@@ -31,8 +31,9 @@ const Latest = Time(math.MaxInt64)
 
 const listTimeout = 30 * time.Minute
 
-// Load lists a store. A writer passes its own header, which may not be there. The catalog of a
-// writer takes less memory, and cannot plan a restore.
+// Load lists a store, and returns its catalog. A writer passes the header of its own timeline,
+// which may not be in the store yet. The catalog of a writer takes less memory, but cannot plan a
+// restore.
 func Load(ctx context.Context, s Store, own ...Header) (*Catalog, error) {
 	c := &Catalog{store: s, byID: map[ID]*Timeline{}, findings: map[Object]bool{}, packed: packed{}, began: Now()}
 	isWriter := len(own) > 0
@@ -110,7 +111,7 @@ func (c *Catalog) readHeader(o Object, content []byte, err error) error {
 
 // add adds what a header says. A parent begins before its child, so no header can make a cycle.
 func (c *Catalog) add(h Header) {
-	if len(h.Branches) == 0 { // of a folder without commits
+	if len(h.Branches) == 0 { // the header of a folder without commits
 		return
 	}
 	var parent *Timeline

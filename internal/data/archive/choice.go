@@ -1,4 +1,4 @@
-// This file records which histories an operator has given up, and finds the one that is left.
+// This file records which histories an operator has given up, and finds the history that remains.
 
 package archive
 
@@ -9,23 +9,29 @@ import (
 	"slices"
 )
 
-// A Choice is a restore, or the acceptance of a folder that is behind its archive. It abandons the
-// other histories as far as they went at that moment, and explains none of their later commits.
+// A Choice records that an operator has chosen one history, either by a restore or by accepting a
+// data folder that is behind its archive. The choice abandons the other histories as far as they
+// went at that moment. If such a history gets further commits later, the choice does not explain
+// them.
 type Choice struct {
-	// Ends has the last position of each timeline at that moment.
+	// Ends has the last position of each timeline at the moment of the choice.
 	Ends map[ID]uint64 `json:"ends,omitempty"`
-	// At is the moment, if the archive was not listed then, as at the restore of a backup file.
+	// At is the moment of the choice. It is set if the archive was not listed at that moment, for
+	// example when a backup file was restored.
 	At Time `json:"at,omitempty"`
-	// IsGuess says that At is only when a folder of release 971087c0 was last copied.
+	// IsGuess says that the choice was not recorded, because release 971087c0 wrote the folder. At is
+	// then only the time at which the folder was last copied.
 	IsGuess bool `json:"isGuess,omitempty"`
-	// Backup is the checksum of the last backup file that was restored, in this choice or before.
+	// Backup is the checksum of the last backup file that was restored, in this choice or in an
+	// earlier one.
 	Backup string `json:"backup,omitempty"`
 }
 
 // abandons reports whether the choice has given up all of the history of t.
 //
-// A backup file abandons no history that has begun from the same file. The option restore may have
-// been left in place, and then loads the old file on each new volume.
+// The restore of a backup file does not abandon a history that has begun from the same file. Such a
+// restore may be an accident: if the option restore is left in place, it loads the old file again
+// on each new volume.
 func (c Choice) abandons(t *Timeline) bool {
 	hasSameFile := c.Backup != "" && t.Header.Choice.Backup == c.Backup
 	return t.last <= c.Ends[t.ID] || c.At != 0 && t.latest <= c.At && !hasSameFile
@@ -40,8 +46,9 @@ func (c *Catalog) Ends() map[ID]uint64 {
 	return ends
 }
 
-// PlanUnattended returns the plan for the latest state, unless an operator would have to choose. Of
-// several histories, it takes one whose choice has abandoned all others.
+// PlanUnattended returns the plan for the latest state, or an error if an operator would have to
+// choose a history. If there are several histories, it takes the one whose [Choice] has abandoned
+// all others.
 func (c *Catalog) PlanUnattended() (*Plan, error) {
 	heads, chosen := c.Heads(Latest), ID(0)
 	for _, t := range heads {

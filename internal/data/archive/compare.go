@@ -1,4 +1,4 @@
-// This file compares what a data folder remembers of its archive with a listing.
+// This file compares what a data folder remembers of its archive with a new listing of the archive.
 
 package archive
 
@@ -12,37 +12,42 @@ import (
 	"time"
 )
 
-// A Memory is what a data folder has seen in its archive. The archive alone cannot tell an expired
-// base from a lost one, nor an abandoned history from the future of an outdated folder.
+// A Memory is what a data folder has seen in its archive. It is needed because the archive alone
+// does not show whether a missing base has expired or was lost. Nor does the archive show whether
+// another history was abandoned, or is the continuation of a folder that is out of date.
 //
-// Invariant: a writer stores its findings before it stores the memory of a listing, and stores that
-// memory before it deletes anything. So no crash hides a loss, and no deletion looks like a loss
-// unless a replicated log loses the batch with the memory.
+// Invariant: after a listing, a writer first stores its findings, then stores its Memory, and only
+// then deletes anything. So a crash never hides a loss. And a deletion never looks like a loss,
+// unless a replicated log loses the batch that contains the Memory.
 type Memory struct {
-	// Origin is the first position of the folder's own: after a restore, or in a new folder.
+	// Origin is the first position that the folder has written itself, after a restore or as a new
+	// folder.
 	Origin uint64 `json:"origin"`
 	Choice Choice `json:"choice,omitzero"`
-	// Others has the timelines that the folder's lineage lacks, or has only in part, each with its
-	// last position. Their commits up to there are explained, or have had a finding.
+	// Others has the last position of each timeline that the folder's lineage lacks, or includes only
+	// in part. The commits up to that position need no new finding: they are explained, or have
+	// already caused one.
 	Others map[ID]uint64 `json:"others,omitempty"`
 
 	Floor uint64   `json:"floor,omitempty"` // the earlier positions have expired
 	Bases []uint64 `json:"bases,omitempty"` // the positions of the whole bases from Floor on
-	Holes []uint64 `json:"holes,omitempty"` // where the reported losses from Floor on begin
+	Holes []uint64 `json:"holes,omitempty"` // the first position of each reported loss from Floor on
 
 	Clock Clock `json:"clock"`
 }
 
-// A Fork is another history with commits that the memory of a folder does not explain.
+// A Fork is a history other than that of a data folder, with commits that the folder's [Memory]
+// does not explain.
 type Fork struct {
 	Finding
 	Root ID // the first timeline of that history with a commit that the folder lacks
 
 	head      *Timeline
-	continues bool // it has all commits of the folder, and more
+	continues bool // that history has all commits of the folder, and more
 }
 
-// Forks returns the forks for a folder that has the history of a timeline up to a position.
+// Forks returns the forks for a data folder that has the history of the timeline id up to the given
+// position, and whose memory is m.
 func (c *Catalog) Forks(id ID, position uint64, m Memory) (forks []Fork) {
 	own := cmp.Or(c.byID[id], &Timeline{})
 	ours := maps.Collect(own.ancestry())
@@ -67,9 +72,10 @@ func (c *Catalog) Forks(id ID, position uint64, m Memory) (forks []Fork) {
 	return forks
 }
 
-// partFrom returns the first timeline of the history of t with a commit that another history lacks,
-// and the last position that both share. ours has the timelines of the other history, as
-// [Timeline.ancestry] returns them.
+// partFrom finds where the history of t diverges from another history. ours has the timelines of
+// the other history, as [Timeline.ancestry] returns them. first is the earliest timeline in the
+// history of t with a commit that the other history lacks. shared is the last position that both
+// histories have in common.
 func (t *Timeline) partFrom(ours map[*Timeline]uint64) (first *Timeline, shared uint64) {
 	for a, last := range t.ancestry() {
 		limit, isShared := ours[a]
@@ -84,8 +90,8 @@ func (t *Timeline) partFrom(ours map[*Timeline]uint64) (first *Timeline, shared 
 	return first, 0
 }
 
-// leadsToMirrorOf reports whether t or a descendant mirrors the same cluster as u. The header of t
-// itself may not be in the archive.
+// leadsToMirrorOf reports whether t or a descendant of t mirrors the same cluster as u. The
+// descendants matter because the header of t itself may be missing from the archive.
 func (t *Timeline) leadsToMirrorOf(u *Timeline) bool {
 	leads := func(child *Timeline) bool { return child.leadsToMirrorOf(u) }
 	return t.mirrors(u) || t.Header.Source == "" && slices.ContainsFunc(t.children, leads)
@@ -114,9 +120,10 @@ func (c *Catalog) Behind(p Point, m Memory) (_ Finding, isBehind bool) {
 	return NewFinding(text, "behind", p.Timeline, p.Position, heads), len(heads) > 0
 }
 
-// HasNews reports whether a store may have commits that a folder has not seen. The folder has the
-// given lineage, ends at the position last, and has uploaded its commits up to shipped. Unlike a
-// listing, HasNews takes a few requests for an archive of any size. Each may take the time limit.
+// HasNews reports whether a store may have commits that a data folder has not seen. The folder has
+// the lineage l, ends at the position last, and has uploaded its commits up to shipped. Unlike a
+// full listing, HasNews makes only a few requests, however large the archive is. limit is the
+// timeout of each request.
 func HasNews(ctx context.Context, s Store, l Lineage, shipped, last uint64, m Memory, limit time.Duration) (bool, error) {
 	names := func(prefix, after string) ([]string, error) {
 		limited, cancel := context.WithTimeout(ctx, limit)
@@ -146,15 +153,17 @@ func HasNews(ctx context.Context, s Store, l Lineage, shipped, last uint64, m Me
 	return false, nil
 }
 
-// A View is what the writer of a timeline knows at a listing.
+// A View is what the writer of a timeline knows at the time of a listing.
 type View struct {
 	Lineage
-	Shipped uint64 // the commits up to this position were uploaded or given up before the listing
+	// Shipped is the position up to which all commits had been uploaded or given up before the
+	// listing.
+	Shipped uint64
 	Clock   Clock
 }
 
-// Compare returns the memory of this listing. If objects are lost that the memory m does not
-// explain, it also returns a finding.
+// Compare compares the catalog with the previous memory m, and returns the new memory. If objects
+// are missing, and m does not explain why, Compare also returns a finding.
 func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	own := c.byID[v.ID()]
 	history := own.history()
@@ -186,7 +195,8 @@ func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	}
 
 	holes := own.holes(history, v.Shipped)
-	// Before its first base, only its first object shows that the archive has a history.
+	// Until a history has its first base, only its first object shows that the archive has the history
+	// at all. So the absence of that object counts as a hole.
 	awaitsBase := m.Floor < m.Origin && len(bases) == 0 && v.Shipped >= m.Origin
 	hasFirstObject := len(history) > 0 && history[0].First <= m.Origin
 	if awaitsBase && !hasFirstObject {
@@ -206,14 +216,16 @@ func (c *Catalog) Compare(v View, m Memory) (Memory, []Finding) {
 	return next, []Finding{lossOf(lost, m.Clock.Read)}
 }
 
-// floor returns the position before which the history of own may lack objects. That is the floor in
-// its memory, unless the writer of another history may have pruned it further.
+// floor returns the position before which the history of own may lack objects without a loss. That
+// is m.Floor, unless the writer of another history may have pruned the history of own further.
 func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) uint64 {
 	if c.rival(own) == 0 {
 		return m.Floor
 	}
 	floor, from := m.Floor, clock.Trusted().Add(-own.Header.Retention)
-	if own.Header.Source != "" { // Other mirrors run while this one is stopped, and may abandon it.
+	// While this mirror is stopped, other mirrors keep running, and may delete its history as
+	// abandoned.
+	if own.Header.Source != "" {
 		from = clock.Read.Add(-own.Header.Retention)
 		if own.lastSign(m.Clock.Read) <= from {
 			floor = max(floor, own.First+1)
@@ -227,10 +239,13 @@ func (c *Catalog) floor(own *Timeline, history []piece, m Memory, clock Clock) u
 	return floor
 }
 
-// lastSign returns the time from which other mirrors count the silence of t: its last commit before
-// its stop, but not later than listed, the time of its last listing. While a writer runs and has a
-// rival, its last commit is at most a third of the retention old: the time between two signs, and one
-// more listing.
+// lastSign returns the time of the last sign of life of t, from which other mirrors measure how
+// long t has been silent. That is the time of its last commit before it stopped, but not later than
+// listed, the time of its last listing.
+//
+// The result is also at most a third of the retention period before listed. While a writer runs and
+// has a rival, its last commit is never older than that: the bound covers the time between two
+// signs of life, plus one more listing.
 func (t *Timeline) lastSign(listed Time) Time {
 	last := listed
 	for a := range t.ancestry() {
@@ -242,7 +257,8 @@ func (t *Timeline) lastSign(listed Time) Time {
 }
 
 // holes returns the positions up to shipped at which the history of t lacks an object, each with
-// the reason. It leaves out explained gaps, and bases that have a finding.
+// the reason. It leaves out the gaps whose reason the writer knew, and the bases that already have
+// a finding.
 func (t *Timeline) holes(history []piece, shipped uint64) map[uint64]error {
 	holes := map[uint64]error{}
 	spans, _ := spansOf(t, history, shipped)
@@ -271,7 +287,8 @@ func (t *Timeline) holes(history []piece, shipped uint64) map[uint64]error {
 	return holes
 }
 
-// lossOf returns one finding for all that is lost since the listing at the given time.
+// lossOf returns a single finding for all objects that have been lost since the listing at the time
+// since.
 func lossOf(lost map[uint64]error, since Time) Finding {
 	const maxReasons = 3
 	var reasons []string

@@ -135,7 +135,8 @@ func (t *Timeline) lostErasures(after uint64) (faults []error) {
 	return faults
 }
 
-// lostErasure returns the fault for an object that announces more erasures than the archive has.
+// lostErasure returns the fault for an object o that announces more erasures than the archive
+// contains.
 func lostErasure(o Object) error {
 	return &Fault{o.Timeline.String() + "/erasure-*", fmt.Sprintf("missing for a commit from %d to %d", o.First, o.Last)}
 }

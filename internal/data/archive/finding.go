@@ -1,5 +1,6 @@
-// This file stores what servers cannot explain in the archive itself, where it outlasts restarts
-// and failovers, and where an operator can accept it without a running server.
+// This file stores findings, the differences that servers cannot explain. They are stored in the
+// archive itself, so that they survive restarts and failovers, and so that an operator can accept
+// them without a running server.
 
 package archive
 
@@ -12,14 +13,16 @@ import (
 	"slices"
 )
 
-// A Finding is a difference between a data folder and its archive that a server cannot explain.
-// While a finding is raised and not accepted, it is open, and no writer deletes anything.
+// A Finding is a difference between a data folder and its archive that a server cannot explain. A
+// finding is open if it has been raised but not accepted. While any finding is open, no writer
+// deletes anything.
 type Finding struct {
 	ID   ID // the same whenever the same difference is found
 	Text string
 }
 
-// NewFinding returns a finding whose ID depends only on the facts.
+// NewFinding returns a finding with the given text. Its ID is a hash of facts, and does not depend
+// on the text.
 func NewFinding(text string, facts ...any) Finding {
 	sum := sha256.Sum256(fmt.Appendln(nil, facts...))
 	return Finding{ID(max(1, binary.BigEndian.Uint64(sum[:]))), text}
@@ -38,7 +41,8 @@ func (f Finding) AcceptCommand(location string) string {
 	return fmt.Sprintf("sfc archive --accept %v %s", f.ID, location)
 }
 
-// Has reports whether the archive has a finding as an object of the given kind.
+// Has reports whether the archive has an object of the given kind, such as Raised, for the finding
+// id.
 func (c *Catalog) Has(kind Kind, id ID) bool { return c.findings[Object{Timeline: id, Kind: kind}] }
 
 // Knows reports whether a finding has been raised or accepted.
@@ -65,7 +69,8 @@ func (c *Catalog) OpenFindings() (open []ID) {
 	return open
 }
 
-// Finding reads a finding that a server has stored. If its object is damaged, its text says so.
+// Finding reads a finding that a server has stored. If the finding's object is damaged, the text of
+// the result says so.
 func (c *Catalog) Finding(ctx context.Context, id ID) (Finding, error) {
 	for _, kind := range []Kind{Raised, Refused} {
 		if !c.Has(kind, id) {
@@ -95,7 +100,8 @@ func ReadBack(ctx context.Context, s Store, parts []Object) error {
 	return err
 }
 
-// readTwice reads objects, and each faulty one again: a proxy may once say that it does not exist.
+// readTwice reads objects, and reads an object a second time if it seems missing or damaged. A
+// proxy may wrongly report once that an object does not exist.
 func readTwice(ctx context.Context, s Store, objects []Object) error {
 	return readEach(ctx, s, objects, func(o Object, _ []byte, err error) error {
 		if isFault(err) {
@@ -109,7 +115,7 @@ func damagedBase(b Object, cause error) Finding {
 	return NewFinding(fmt.Sprintf("the base of %v cannot be restored: %v", b.To, cause), "damaged", b.Name())
 }
 
-// markDamaged marks the bases for which [ReadBack] has once returned a finding.
+// markDamaged marks the bases for which [ReadBack] has returned a finding at some earlier time.
 func (c *Catalog) markDamaged() {
 	for _, t := range c.Timelines {
 		for i, o := range t.objects {

@@ -23,10 +23,11 @@ var ErrNoFolder = errors.New("the folder does not exist: mount its disk, or crea
 // A folder is a store with a file for each object.
 type folder struct {
 	dir     string
-	running chan struct{} // a semaphore, which bounds the goroutines that a hung file system blocks
+	running chan struct{} // a semaphore; limits the goroutines that a hung file system can block
 }
 
-// interruptibly returns the result of op, or an error when ctx ends.
+// interruptibly runs op on another goroutine, and returns its result. If ctx ends first, it returns
+// ctx.Err() without waiting for op.
 func interruptibly[T any](ctx context.Context, f *folder, op func() (T, error)) (none T, _ error) {
 	select {
 	case f.running <- struct{}{}:
@@ -117,7 +118,8 @@ func (f *folder) List(ctx context.Context, each func(name string, size int64)) e
 	return nil
 }
 
-// sizes returns the sizes of those files in a subfolder that still exist, by their objects' names.
+// sizes returns the sizes of the given files in the subfolder sub, keyed by the names of their
+// objects. It leaves out the files that no longer exist.
 func (f *folder) sizes(sub string, files []string) (map[string]int64, error) {
 	sizes := make(map[string]int64, len(files))
 	for _, file := range files {
@@ -145,8 +147,8 @@ func (f *folder) Names(ctx context.Context, prefix, after string) (names []strin
 	return names, err
 }
 
-// eachPage passes the entries of a subfolder to use, some at a time. The subfolder need not exist,
-// unless it is the archive itself.
+// eachPage passes the names in the subfolder sub to use, in batches. A missing subfolder counts as
+// empty, unless sub is "", which stands for the archive's own folder.
 func (f *folder) eachPage(ctx context.Context, sub string, use func(files []string) error) error {
 	dir, err := interruptibly(ctx, f, func() (*os.File, error) { return os.Open(f.path(sub)) })
 	if err == nil {

@@ -45,8 +45,8 @@ const (
 	Part                // an earlier part of a base
 	Start               // a [Header] as JSON
 
-	// The other kinds have the text of a [Finding], and its ID in place of a timeline. Releases up
-	// to 971087c0 ignore them.
+	// Objects of the remaining kinds store a [Finding]. Their content is the finding's text, and their
+	// field Timeline holds the finding's ID. Releases up to 971087c0 ignore these objects.
 	Raised   // a running server has raised the finding
 	Refused  // a server has refused to start because of the finding
 	Accepted // an operator has accepted the finding
@@ -54,7 +54,7 @@ const (
 
 var kindNames = []string{"base", "commits", "erasure", "gap", "part", "timeline", "raised", "refused", "accepted"}
 
-// findingsFolder has the objects of findings.
+// findingsFolder is the subfolder for the objects that store findings.
 const findingsFolder = "findings"
 
 func (k Kind) isFinding() bool { return k >= Raised }
@@ -77,14 +77,14 @@ func (t Time) String() string { return time.Unix(0, int64(t)).UTC().Format(time.
 type Object struct {
 	Timeline    ID
 	First, Last uint64 // positions
-	From, To    Time   // of the commits at these positions; for a gap, see [Object.isExplainedGap]
+	From, To    Time   // the times of these two commits; for a gap, see [Object.isExplainedGap]
 	Size        int64
 	Offset      uint64 // see [Point]; of the commit Last
 	Number      int32  // of the earlier parts of a base, or of the erasures that the same timeline has for these commits
 	Kind        Kind
 
-	// Only the catalog of a writer has the next fields.
-	isDamaged bool   // a finding says so
+	// The following fields are set only in the catalog of a writer.
+	isDamaged bool   // a finding says that the object is damaged
 	merged    uint16 // number of further objects that this one stands for; see packed.go
 }
 
@@ -194,11 +194,13 @@ func read(ctx context.Context, s Store, o Object) ([]byte, error) {
 	return content, nil
 }
 
-// parallel is the number of objects that are deleted at a time, and of large ones that are read.
+// parallel is the number of objects that are deleted concurrently, and also the number of large
+// objects that are read concurrently.
 const parallel = 8
 
-// ReadAhead is the number of small objects that are read at a time. Each second with a request is
-// an object, so the time of a restore is mostly that of waiting for the store.
+// ReadAhead is the number of small objects that are read concurrently. A server writes one object
+// for each second in which it has had a request, so a restore spends most of its time waiting for
+// the store.
 const ReadAhead = 64
 
 // isSmall reports whether an object may be read ahead beyond the first [parallel] ones.

@@ -1,11 +1,12 @@
 // This file lets a writer list a large archive in little memory.
 //
-// Each second with a request is an object, so a week may have 600,000. A writer needs their names
-// only to delete them. Its catalog keeps them as varints, and has one merged object for each run of
-// consecutive commits.
+// A server writes one object for each second in which it has had a request, so a week may have
+// 600,000 objects. A writer needs their names only to delete them. So its catalog packs the fields
+// of the names as varints, and represents each run of consecutive commits by one merged object.
 //
-// Invariant: a merged object contains neither the position of a base, nor one at which a timeline
-// begins or forks. So all its members belong to the same histories, and expire together.
+// Invariant: a merged object contains neither the position of a base, nor a position at which a
+// timeline begins or forks. So all objects that it stands for, its members, belong to the same
+// histories, and expire together.
 
 package archive
 
@@ -18,7 +19,7 @@ import (
 	"time"
 )
 
-// packed has objects of commits without erasures.
+// packed holds, in compact form, the objects of the kind Commits that announce no erasures.
 type packed map[hour]*pack
 
 // An hour identifies the objects of one timeline that begin in one hour.
@@ -29,7 +30,7 @@ type hour struct {
 
 func hourOf(o Object) hour { return hour{o.Timeline, o.From / Time(time.Hour)} }
 
-// A pack has the objects of an hour, each as its difference from the first one.
+// A pack holds the objects of an hour. Each object is encoded as its differences from first.
 type pack struct {
 	first Object
 	data  []byte
@@ -104,7 +105,7 @@ func (c *Catalog) mergePacked() {
 	}
 }
 
-// expand returns the given objects, with its members in place of each merged object.
+// expand yields the given objects, but replaces each merged object by its members.
 func (p packed) expand(objects []Object) iter.Seq[Object] {
 	return func(yield func(Object) bool) {
 		for _, run := range objects {

@@ -54,7 +54,8 @@ func TestMergedObjectsExpireLikeTheirMembers(t *testing.T) {
 	}
 }
 
-// A steadyStore has the given objects, or else those of a small database with a commit each second.
+// A steadyStore lists the given objects. If there are none, it simulates the archive of a small
+// database that has one commit each second.
 type steadyStore struct {
 	Store
 	headers []Header
@@ -77,7 +78,7 @@ func (s *steadyStore) List(_ context.Context, f func(string, int64)) error {
 		f(o.Name(), o.Size)
 	}
 	for i := range s.seconds {
-		if i%1000 == 0 { // a page of S3
+		if i%1000 == 0 { // S3 lists 1000 objects per request
 			time.Sleep(s.delay)
 		}
 		at := Time(0).Add(time.Duration(1.8e9+i) * time.Second)
@@ -135,8 +136,8 @@ func TestAWeekOfObjectsTakesLittleMemory(t *testing.T) {
 	require.Equal(t, uint64(s.seconds), c.Coverage(s.headers[0].ID()).Last)
 }
 
-// BenchmarkRestoreOfADay reads the commits of a whole day, although a server writes bases more
-// often.
+// BenchmarkRestoreOfADay replays the commits of a whole day. A real server writes bases more often,
+// so a real restore replays fewer commits.
 func BenchmarkRestoreOfADay(b *testing.B) {
 	s := newSteadyStore(24*time.Hour, 30*time.Millisecond)
 	for b.Loop() {

@@ -1,4 +1,5 @@
-// This file repeats the reads of a command, so that a bad network does not end a long restore.
+// This file retries a command's reads of an archive, so that a bad network does not end a long
+// restore.
 
 package archive
 
@@ -15,8 +16,8 @@ import (
 )
 
 const (
-	patience   = 5 * time.Minute // for which a read is repeated after its first failure
-	maxSilence = time.Minute     // for which a listing may find no further object
+	patience   = 5 * time.Minute // how long a read is retried after its first failure
+	maxSilence = time.Minute     // how long a listing may go without finding another object
 	firstPause = 100 * time.Millisecond
 	maxPause   = 10 * time.Second
 )
@@ -59,8 +60,8 @@ func repeat(ctx context.Context, attempt func() error) error {
 	}
 }
 
-// get returns the data of an object. Each attempt has a time limit of its own, so that a connection
-// which hangs is replaced.
+// get returns the data of an object. Each attempt has its own time limit, so that a hung connection
+// is replaced.
 func get(ctx context.Context, s Store, o Object) (data []byte, err error) {
 	err = repeat(ctx, func() (err error) {
 		limited, cancel := context.WithTimeout(ctx, timeout(o.Size))
@@ -71,17 +72,18 @@ func get(ctx context.Context, s Store, o Object) (data []byte, err error) {
 	return data, err
 }
 
-// A patientStore makes the errors of reads [retryable], unless they may mean a wrong address,
-// bucket or key, which the user should see at once.
+// A patientStore marks the errors of reads as [retryable]. The exception is an error that may be
+// due to a wrong address, bucket or access key, because the user should see such an error at once.
 type patientStore struct {
 	Store
 	report      func(error)
-	hasAnswered atomic.Bool // with ErrUnavailable, so the address is right
-	hasServed   atomic.Bool // so the bucket and the credentials are right too
+	hasAnswered atomic.Bool // the store has returned ErrUnavailable, so the address is right
+	hasServed   atomic.Bool // a read has succeeded, so bucket and credentials are right too
 }
 
-// Patient returns a store whose failed reads and listings this package repeats for some minutes. It
-// passes the first error of each to report. It returns a folder as it is.
+// Patient wraps s, so that this package retries failed reads and listings for some minutes. The
+// first error of each read or listing is passed to report. If s is a folder, Patient returns s
+// itself.
 func Patient(s Store, report func(error)) Store {
 	if _, isFolder := s.(*folder); isFolder {
 		return s
@@ -89,7 +91,8 @@ func Patient(s Store, report func(error)) Store {
 	return &patientStore{Store: s, report: report}
 }
 
-// classify returns the result of an attempt, as a [retryable] if another attempt may succeed.
+// classify returns err, the result of an attempt. It wraps err in a [retryable] if another attempt
+// may succeed.
 func (s *patientStore) classify(err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		s.hasServed.Store(true)
@@ -106,7 +109,8 @@ func (s *patientStore) classify(err error) error {
 	return err
 }
 
-// Get makes one attempt. Only its caller, [get], knows how long an attempt may take.
+// Get makes only one attempt. Its caller, [get], does the retries, because only get knows how long
+// an attempt may take.
 func (s *patientStore) Get(ctx context.Context, name string) ([]byte, error) {
 	data, err := s.Store.Get(ctx, name)
 	return data, s.classify(err)
@@ -120,7 +124,8 @@ func (s *patientStore) Names(ctx context.Context, prefix, after string) (names [
 	return names, err
 }
 
-// List passes only the objects of the successful attempt to f. Other objects may have expired.
+// List retries a failed listing, and passes only the objects of the successful attempt to f. An
+// object that only an earlier attempt has seen may have expired since.
 func (s *patientStore) List(ctx context.Context, f func(name string, size int64)) error {
 	return repeat(ctx, func() error { return s.classify(s.listOnce(ctx, f)) })
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A badStore cuts listings after their first object, and lets reads hang, until a time.
+// A badStore simulates a bad network until a given time: it cuts listings off after their first
+// object, and lets reads hang.
 type badStore struct {
 	Store
 	until time.Time
@@ -77,7 +78,8 @@ func (s *scriptedStore) List(ctx context.Context, f func(string, int64)) error {
 }
 
 func TestPatientListing(t *testing.T) {
-	// lists passes on each name after half of maxSilence, and then ends like end.
+	// lists returns a listing that reports each name after a pause of maxSilence/2, and then continues
+	// with the listing end.
 	lists := func(end listing, names ...string) listing {
 		return func(ctx context.Context, f func(string, int64)) error {
 			for _, name := range names {

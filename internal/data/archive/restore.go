@@ -15,8 +15,8 @@ import (
 // A Plan is the way to the state of one history at one time.
 type Plan struct {
 	Timeline *Timeline
-	// Shards has a plan for each shard, if the archive is of several. Then the other fields are those
-	// of the first shard.
+	// Shards has a plan for each shard, if the archive belongs to a mirror with several shards. The
+	// other fields are then those of the first shard's plan.
 	Shards []*Plan
 
 	catalog  *Catalog
@@ -24,9 +24,9 @@ type Plan struct {
 	base     base
 	commits  []piece
 	overlaps bool // several spans have its time
-	cut      *Cut // at which the plan of a shard ends, in place of the time; nil for other plans
+	cut      *Cut // where a shard's plan ends, instead of at the time at; nil for other plans
 
-	shortened error // the warning if this shard ends the plans of the others early
+	shortened error // a warning, set if this shard makes the other shards' plans end early
 }
 
 // Restored is the outcome of a plan.
@@ -196,7 +196,8 @@ func (p *Plan) Doubts(reached Point) (doubts []error) {
 	return doubts
 }
 
-// endsAt reports whether the plan's history has no later state than that after a commit.
+// endsAt reports whether the state after the commit reached is the last state in the plan's
+// history.
 func (p *Plan) endsAt(reached Point) bool {
 	if p.cut == nil {
 		return reached.Position >= p.Timeline.last

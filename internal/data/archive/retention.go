@@ -18,12 +18,12 @@ import (
 
 // A Coverage describes the newest base of a history, and what follows it.
 type Coverage struct {
-	Base      Object   // the zero value if there is none, or it lacks a part
-	Parts     []Object // of the base, with Base itself
-	Last      uint64   // position that can be restored from it
-	Earliest  Time     // that can be restored, from any base
+	Base      Object   // the zero value if there is no base, or the base lacks a part
+	Parts     []Object // the parts of the base, including Base itself
+	Last      uint64   // the last position that can be restored from the base
+	Earliest  Time     // the earliest time that can be restored, from any base
 	BaseSize  int64
-	LogSize   int64 // of the later commits; each object counts with at least [minObjectSize]
+	LogSize   int64 // size of the later commits; each object counts as at least [minObjectSize]
 	Erased    bool  // an erasure follows the base
 	HasHeader bool
 
@@ -31,7 +31,8 @@ type Coverage struct {
 	Rival Time
 }
 
-// minObjectSize is about the number of bytes that a restore could read in place of one more object.
+// minObjectSize is the fixed cost of reading an object, expressed as roughly the number of bytes
+// that a restore could read in the same time.
 const minObjectSize = 16 << 10
 
 // Coverage returns the coverage of the timeline whose header was passed to [Load].
@@ -60,7 +61,7 @@ func (c *Catalog) Coverage(id ID) (v Coverage) {
 	return v
 }
 
-// rival returns the field Rival of the coverage of t.
+// rival returns the value of Coverage.Rival for t.
 func (c *Catalog) rival(t *Timeline) (began Time) {
 	ancestry := maps.Collect(t.ancestry())
 	for _, u := range c.family(t) {
@@ -72,7 +73,9 @@ func (c *Catalog) rival(t *Timeline) (began Time) {
 	return began
 }
 
-// SignsPerRetention is how often an idle writer that has a rival must commit, as a sign of life.
+// SignsPerRetention is how many times per retention period an idle writer must commit if it has a
+// rival (see Coverage.Rival). These commits are signs of life: they keep the rival from deleting
+// the writer's history as abandoned.
 const SignsPerRetention = 4
 
 // Prune deletes the objects that have expired, for the writer of a timeline, which must not be uploading a base.
@@ -81,8 +84,8 @@ const SignsPerRetention = 4
 // Another history of the same origin is abandoned, and is deleted, if it has had no commit for both retentions since the two have parted.
 // A writer that has a rival therefore commits from time to time, even if it is idle.
 //
-// Prune first reads the bases that are about to replace earlier ones. If one is damaged, Prune
-// deletes nothing, and returns a [Finding].
+// Before it deletes a base, Prune reads the newer bases that are about to replace it. If one of
+// them is damaged, Prune deletes nothing, and returns a [Finding].
 func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 	// An interrupted deletion must leave neither a base without its parts, nor commits without their erasures and their header.
 	var stages [4][]Object
@@ -104,7 +107,8 @@ func (c *Catalog) Prune(ctx context.Context, id ID, now Time) error {
 			continue
 		}
 		switch err := readTwice(ctx, c.store, b.parts); {
-		case errors.Is(err, fs.ErrNotExist): // Another writer has pruned it, or the next listing shows a loss.
+		// Either another writer has pruned the base, or the next listing will report its loss.
+		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		case isFault(err):
 			return damagedBase(b.Object, err)
@@ -141,14 +145,15 @@ func (c *Catalog) delete(ctx context.Context, objects []Object) error {
 	return cmp.Or(group.Wait(), ctx.Err())
 }
 
-// handover is the time for which a leader may go on with a base after its successor has begun.
+// handover is how long a former leader may keep uploading a base after its successor has begun.
 const handover = time.Minute
 
-// challenged returns since when the writer of t, if it runs, has a rival, which makes it commit.
-// The rival is the history own, or an earlier mirror: gateways may get new volumes more often than
-// once in a retention.
+// challenged returns the time since which the writer of t has had a rival. From then on, that
+// writer commits regularly if it is still running. The rival is the history own, or an earlier
+// mirror of the same cluster. Earlier mirrors count because gateways may get new volumes, and so
+// begin new histories, more often than once per retention period.
 func (c *Catalog) challenged(t, own *Timeline) Time {
-	if t.last == 0 { // A writer that runs uploads a commit before it begins a base.
+	if t.last == 0 { // A running writer uploads a commit before it begins a base.
 		return t.since
 	}
 	since := own.parted(t)
@@ -242,9 +247,10 @@ func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.
 	return oldest
 }
 
-// withoutOldSnapshot returns the history of a mirror without the part up to a snapshot, if no restore
-// after the time from needs that part: the snapshot is older, a gap follows it, and then a base.
-// Otherwise that part would stay for as long as new gateways load the snapshot.
+// withoutOldSnapshot returns the history of a mirror without the part that leads up to a snapshot,
+// provided that no restore to a time after from needs that part. That is the case if the snapshot
+// is older than from, and is followed by a gap and then by a base. If the part were not dropped, it
+// would be kept for as long as new gateways load the snapshot.
 func (t *Timeline) withoutOldSnapshot(history []piece, from Time) []piece {
 	for a := range t.ancestry() {
 		if t.Header.Source == "" || !a.Copied || a.After > from {

@@ -1,9 +1,9 @@
 // This file restores the archive of a mirror with several shards. Each shard has an archive of its
 // own, in a subfolder.
 //
-// The shards commit at different times, so their states at one time show half transactions. But
-// about once a second, a barrier passes through the feed, and each shard commits exactly there. The
-// commits of a shard have these values as their Offset:
+// The shards commit at different times, so their states at any one time may include only half of a
+// transaction. But about once a second, a barrier passes through the feed, and each shard commits
+// exactly at that barrier. The Offset of a shard's commit has one of these values:
 //
 //	2b       the shard is at the barrier with the offset b in the feed
 //	2b + 1   it has applied transactions since
@@ -25,19 +25,21 @@ import (
 	"github.com/stateful-entities/sfc/internal/data/backup"
 )
 
-// A Cut is the Offset of a shard's commit.
+// A Cut is the Offset of a shard's commit. It tells at or after which barrier the shard has
+// committed.
 type Cut uint64
 
-// CutAt returns the cut at the barrier with an offset in the feed.
+// CutAt returns the cut at the barrier that has the given offset in the feed.
 func CutAt(offset int64) Cut { return Cut(offset) << 1 }
 
 // Passed returns the cut of a shard that has applied transactions since the barrier of c.
 func (c Cut) Passed() Cut { return c | 1 }
 
-// IsExact reports whether a shard is at a barrier.
+// IsExact reports whether c is exactly at a barrier, with no transactions applied since.
 func (c Cut) IsExact() bool { return c != c.Passed() }
 
-// ShardLocation returns the location of the archive of one of n shards. A single shard has the archive itself.
+// ShardLocation returns the location of the archive of one of n shards. If there is only one shard,
+// the result is location itself.
 func ShardLocation(location string, shard, n int) string {
 	switch {
 	case n <= 1:
@@ -56,8 +58,9 @@ func ShardSource(cluster string, shard, n int) string {
 	return cluster + " " + backup.ShardName(shard, n)
 }
 
-// OtherLayout returns the number of shards of a deployment that has archived to a store, and does not
-// have n shards. It returns 0 if there is none. An undivided archive counts as one shard.
+// OtherLayout looks for a deployment that has archived to s with a number of shards other than n.
+// It returns that number, or 0 if there is no such deployment. An undivided archive counts as one
+// shard.
 func OtherLayout(ctx context.Context, s Store, n int) (int, error) {
 	shards, err := listShards(ctx, s)
 	for _, shard := range shards {
@@ -93,8 +96,9 @@ func listShards(ctx context.Context, s Store) (shards []Shard, _ error) {
 	return slices.Compact(shards), nil
 }
 
-// LoadShards lists the store at a location, and returns at least one shard. If the store has been
-// given to several deployments, it returns the shards of all. retrying is as for [Patient].
+// LoadShards lists the store s, which is at location, and returns at least one shard. If several
+// deployments have archived to the store, it returns the shards of all of them. retrying is like
+// the parameter report of [Patient].
 func LoadShards(ctx context.Context, s Store, location string, retrying func(error)) ([]Shard, error) {
 	shards, err := listShards(ctx, Patient(s, retrying))
 	if err != nil {
@@ -117,8 +121,8 @@ func LoadShards(ctx context.Context, s Store, location string, retrying func(err
 	return shards, nil
 }
 
-// chooseLayout returns the catalogs of one deployment's shards. If there are deployments with different
-// numbers of shards, the timelines ids must choose one.
+// chooseLayout returns the catalogs of one deployment's shards. If the archive has deployments with
+// different numbers of shards, ids must name a timeline, which selects the deployment.
 func chooseLayout(shards []Shard, ids []ID) (catalogs []*Catalog, _ error) {
 	var counts []int
 	for _, shard := range shards {
@@ -150,8 +154,8 @@ func (t *Timeline) source() (cluster, shard string) {
 	return cluster, shard
 }
 
-// PlanShards returns the plan for the state at a time, given the result of [LoadShards]. ids has the
-// chosen timelines, at most one for each shard.
+// PlanShards returns the plan for the state at a time, given the result of [LoadShards]. ids has
+// the chosen timelines, at most one for each shard.
 func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan, error) {
 	catalogs, err := chooseLayout(shards, ids)
 	if err != nil {
@@ -200,8 +204,9 @@ func PlanShards(ctx context.Context, shards []Shard, at Time, ids ...ID) (*Plan,
 
 var errForeign = errors.New("its folder has the archive of another shard or deployment: choose a timeline of each shard with --timeline")
 
-// CheckShards returns an error if the shards of a deployment have no common state. doubt says that
-// one shard ends much earlier than the others. The faults of single shards are left to [Catalog.Verify].
+// CheckShards returns an error if the shards of a deployment cannot be restored to a common state.
+// It returns a warning in doubt if one shard ends much earlier than the others. It does not report
+// the faults of single shards; [Catalog.Verify] does.
 func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
 	for _, first := range shards {
 		group := slices.DeleteFunc(slices.Clone(shards), func(s Shard) bool { return s.Of != first.Of })
@@ -222,12 +227,13 @@ func CheckShards(ctx context.Context, shards []Shard) (doubt, err error) {
 	return doubt, err
 }
 
-// usualDelay is more than the time in which all shards reach a barrier and upload it. Barriers that
-// are closer together may also have no transaction between them.
+// usualDelay is longer than all shards normally need to reach a barrier and to upload their commits
+// up to it. Also, two barriers that are less than usualDelay apart may have no transaction between
+// them.
 const usualDelay = 3 * time.Second
 
-// timeAt returns when the history of p has reached a barrier, or Latest if it has not. A shard that
-// was stopped reaches a barrier long after the others.
+// timeAt returns the time at which the history of p has reached the barrier cut, or Latest if it
+// never has. A shard that was stopped reaches a barrier long after the other shards.
 func (p *Plan) timeAt(cut Cut) Time {
 	for _, next := range p.Timeline.history() {
 		if Cut(next.Offset) >= cut {
@@ -237,8 +243,9 @@ func (p *Plan) timeAt(cut Cut) Time {
 	return Latest
 }
 
-// goesOnAfter reports whether the history of p has transactions after a barrier, which the archives of
-// all shards should have had by the time of p. atCut is when the first shard has reached the barrier.
+// goesOnAfter reports whether the history of p has transactions after the barrier cut that are old
+// enough that all shards should have archived them by the time p.at. atCut is the time at which the
+// earliest shard reached the barrier.
 func (p *Plan) goesOnAfter(cut Cut, atCut Time) bool {
 	due := min(p.at, p.catalog.began).Add(-usualDelay)
 	var previous Cut
@@ -267,7 +274,8 @@ func planWhole(c *Catalog, at Time, ids []ID) (*Plan, error) {
 	return p, nil
 }
 
-// planShard returns the plan of one shard for a time, and the commit that the shard had reached.
+// planShard returns the plan of one shard for the time at, and the last commit of the shard by that
+// time.
 func (c *Catalog) planShard(ctx context.Context, at Time, ids []ID) (*Plan, Point, error) {
 	var chosen ID
 	if i := slices.IndexFunc(ids, func(id ID) bool { return c.byID[id] != nil }); i >= 0 {
@@ -286,8 +294,9 @@ func (c *Catalog) planShard(ctx context.Context, at Time, ids []ID) (*Plan, Poin
 // errNoCut is the error for a shard whose archive cannot restore a barrier that the others have.
 var errNoCut = errors.New("its archive has no state that fits those of the other shards at that time: `sfc archive` lists the times of each shard, so give --at a time that all have had for some seconds")
 
-// until returns a plan that ends at a barrier which p has passed. It prefers the history of p, but
-// the replica that has written p may have begun after the barrier.
+// until returns a plan that ends at the barrier cut, which p has already passed. It prefers the
+// history of p. But the replica that wrote that history may have begun after the barrier, so until
+// also tries the histories of the shard's other replicas.
 func (p *Plan) until(cut Cut) (*Plan, error) {
 	for _, t := range append([]*Timeline{p.Timeline}, p.catalog.Timelines...) {
 		if !t.mirrors(p.Timeline) || t.last == 0 {
@@ -304,7 +313,8 @@ func (p *Plan) until(cut Cut) (*Plan, error) {
 	return nil, errNoCut
 }
 
-// until returns the objects of s that lead to a barrier, or nil if s does not contain it.
+// until returns a plan with the objects of s that lead to the barrier cut, or nil if s does not
+// contain that barrier.
 func (s Span) until(cut Cut) *Plan {
 	p, found := &Plan{cut: &cut}, false
 	for _, b := range s.bases {

@@ -84,7 +84,7 @@ type Header struct {
 	Retention time.Duration `json:"retention"`
 	// Source identifies the cluster that a mirror follows. Its mirrors have different commits, but the same transactions.
 	Source string `json:"source,omitempty"`
-	// Choice is the last one in the history of the timeline.
+	// Choice is the last choice that an operator has made in the history of the timeline.
 	Choice Choice `json:"choice,omitzero"`
 }
 

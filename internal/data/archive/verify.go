@@ -23,7 +23,7 @@ type suspect struct {
 // fault, Verify lists the store again, and also reads the new objects.
 func (c *Catalog) Verify(ctx context.Context, done func(size int64)) (faults []error, _ error) {
 	var suspects []suspect
-	var isListed map[Object]bool // it is large, so it stays nil for an intact archive
+	var isListed map[Object]bool // can be large, so it is built only after a fault
 	for {
 		found, err := c.readNew(ctx, isListed, done)
 		if err != nil {
@@ -50,7 +50,7 @@ func (c *Catalog) Verify(ctx context.Context, done func(size int64)) (faults []e
 	}
 	seen := map[Fault]bool{}
 	for _, err := range problems {
-		f, isFault := errors.AsType[*Fault](err) // a declared gap is no fault
+		f, isFault := errors.AsType[*Fault](err) // a gap that the writer has declared is not a fault
 		if isFault && !seen[*f] {
 			seen[*f] = true
 			faults = append(faults, f)
@@ -88,9 +88,10 @@ func (c *Catalog) readNew(ctx context.Context, isRead map[Object]bool, done func
 	return found, nil
 }
 
-// hasLostEnd reports whether a history in c ends before an object that an earlier listing had. Such
-// a loss leaves no gap for [Catalog.lacks] to find. At the end of a history, a server only deletes
-// the parts of an unfinished base, unless the whole history is abandoned.
+// hasLostEnd reports whether a history in c now ends before the object s, which an earlier listing
+// had. Such a loss leaves no gap that [Catalog.lacks] could find. There are two exceptions, in
+// which a server itself deletes objects at the end of a history: the parts of an unfinished base,
+// and the objects of an abandoned history.
 func (c *Catalog) hasLostEnd(s suspect) bool {
 	var end uint64
 	if t := c.byID[cmp.Or(s.owner.at(s.Last), s.owner).ID]; t != nil {

@@ -40,7 +40,8 @@ func TestVerifyTellsExpiredObjectsFromLostOnes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s, err := Open(t.TempDir())
 			require.NoError(t, err)
-			plant(t, s, Lineage{}, 1, "", 0, 10, 11, 5, 16, 17) // the second base is at 5
+			// the step back to the time 5 makes a second base
+			plant(t, s, Lineage{}, 1, "", 0, 10, 11, 5, 16, 17)
 			c, err := Load(t.Context(), s)
 			require.NoError(t, err)
 			require.Regexp(t, x.want, fmt.Sprint(verifyWithout(t, c, x.deleted...)))

@@ -93,7 +93,9 @@ func unpack(from io.Reader) *tar.Reader {
 			return tar.NewReader(plain)
 		}
 	}
-	if file, ok := from.(*os.File); ok { // Package tar seeks past what it skips, unless this is a pipe.
+	// Given the file itself, package tar seeks past the entries that it skips. If the file is a pipe,
+	// Seek fails, and the buffered reader is used.
+	if file, ok := from.(*os.File); ok {
 		if _, err := file.Seek(int64(-r.Buffered()), io.SeekCurrent); err == nil {
 			return tar.NewReader(file)
 		}
@@ -188,7 +190,8 @@ func Restore(from io.Reader, dir string, seen func(*List), check func(folder str
 // AllShards stands for the whole of a backup.
 const AllShards = -1
 
-// RestoreShard is like [Restore] for one of several shards, whose data folder dir then is.
+// RestoreShard is like [Restore], but restores only one of the backup's shards. dir becomes the
+// data folder of that shard.
 func RestoreShard(from io.Reader, shard int, dir string, seen func(*List), check func(folder string, l *List) error) error {
 	if _, err := isFree(dir); err != nil {
 		return err
@@ -282,8 +285,9 @@ func readList(t *tar.Reader) (*List, error) {
 	return l, nil
 }
 
-// read extracts the files of the backup whose names begin with prefix to dir, without the prefix. It
-// returns an error unless they have the order, the sizes and the checksums in the list.
+// read extracts to dir those files of the backup whose names begin with prefix, and strips the
+// prefix from their names. It returns an error unless the files have the order, the sizes and the
+// checksums that the list gives.
 func (l *List) read(t *tar.Reader, prefix, dir string) error {
 	folders := map[string]bool{dir: true}
 	for _, f := range l.Files {

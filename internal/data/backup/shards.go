@@ -14,12 +14,13 @@ import (
 	"strings"
 )
 
-// shardsFormat is the format of a backup with several shards, which earlier releases refuse.
+// shardsFormat is the format of a backup with several shards. Earlier releases refuse this format.
 const shardsFormat = "sfc-backup/v3"
 
 const shardPattern = "shard-%d-of-%d"
 
-// ShardName returns the name of the folder of one of n shards: on a server, in a backup and in an archive.
+// ShardName returns the name of the folder of one of n shards. The name is the same on a server, in
+// a backup and in an archive.
 func ShardName(shard, n int) string { return fmt.Sprintf(shardPattern, shard, n) }
 
 // ParseShardName is the inverse of [ShardName]. The result n is 0 for other names.
@@ -32,7 +33,7 @@ func ParseShardName(name string) (shard, n int) {
 }
 
 // CountShards returns the number of shards whose folders are among names, or 0 if there are none.
-// It returns an error unless these folders are all shards of one mirror.
+// It returns an error unless these folders are the complete set of shards of one mirror.
 func CountShards(names []string) (int, error) {
 	count, has := 0, map[int]bool{}
 	for _, name := range names {
@@ -53,7 +54,8 @@ func CountShards(names []string) (int, error) {
 	return count, nil
 }
 
-// ShardFolders returns the paths of the shards in the folder dir, with the errors of [CountShards].
+// ShardFolders returns the paths of the shards in the folder dir. It fails in the same cases as
+// [CountShards].
 func ShardFolders(dir string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -70,9 +72,10 @@ func ShardFolders(dir string) ([]string, error) {
 	return paths, err
 }
 
-// Shards returns the number of shards in the backup. That of a whole data folder has one.
+// Shards returns the number of shards in the backup. The backup of an undivided data folder has one
+// shard.
 func (l *List) Shards() int {
-	n, _ := l.countShards() // readList has reported the error.
+	n, _ := l.countShards() // readList has already reported any error.
 	return max(n, 1)
 }
 
@@ -86,19 +89,20 @@ func (l *List) countShards() (int, error) {
 	return CountShards(folders)
 }
 
-// A Joined is a backup that is being made of a backup of each shard.
+// A Joined is a backup that is being assembled from the backups of the individual shards.
 type Joined struct {
 	List   *List
 	shards []*tar.Reader
-	counts []int // of files, by shard
+	counts []int // the number of files of each shard
 }
 
-// Join reads the lists of the backups of all shards. The result of one shard is an ordinary backup.
+// Join begins to join the backups of all shards, by reading their lists. If there is only one
+// shard, the result is an ordinary backup.
 func Join(shards []io.Reader, version int, target string) (*Joined, error) {
 	j := &Joined{List: &List{Format: format, Version: version, Target: target}}
 	for shard, from := range shards {
 		r := bufio.NewReader(from)
-		if _, err := r.Peek(1); err != nil { // readList would blame the backup.
+		if _, err := r.Peek(1); err != nil { // readList would report this error as a damaged backup.
 			return nil, fmt.Errorf("shard %d: %w", shard, err)
 		}
 		t := unpack(r)
@@ -141,7 +145,7 @@ func (j *Joined) Write(to io.Writer) error {
 	return t.Close()
 }
 
-// begin begins a backup with its list.
+// begin starts to write a backup: it writes the list, and returns the writer for the files.
 func (l *List) begin(to io.Writer) (*tar.Writer, error) {
 	text, err := json.Marshal(l)
 	if err != nil {
