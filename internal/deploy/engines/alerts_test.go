@@ -132,7 +132,8 @@ func topicIs(state string) series {
 	return series{`sfc_topic_state,topic="t",state="` + state + `"`: "1x30"}
 }
 
-// topicAlertCases returns cases for servers that are otherwise as healthy as the given one.
+// topicAlertCases returns test cases for the alerts about topics. Apart from their topics, the
+// servers in the cases have the series in healthy.
 func topicAlertCases(healthy series) []alertCase {
 	const lag, letters = `sfc_topic_lag_records,topic="t"`, `sfc_topic_dead_letters_total,topic="t"`
 	consuming, held := healthy.with(topicIs("consuming")), healthy.with(topicIs("held"))

@@ -249,8 +249,8 @@ func (f *composeFile) addServer(options map[string]string) {
 	}
 }
 
-// addShards adds a gateway for each shard of the mirror, at the ports after that of the server.
-// flags has those of the server that name the cluster.
+// addShards adds a gateway for each shard of the mirror. The gateways listen at the ports that
+// follow the server's port. flags has those flags of the server that identify the cluster.
 func (f *composeFile) addShards(shards int, flags, options map[string]string) {
 	for _, name := range []string{"flink", "job-server", "parallelism", option.TransactionTimeout.Name} {
 		delete(flags, name)

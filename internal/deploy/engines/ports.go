@@ -18,14 +18,15 @@ const (
 
 var (
 	portOffset = rand.Uint64N(portCount) // so that two programs rarely try the same ports
-	portsTried atomic.Uint64             // so that two calls in one program never do
+	portsTried atomic.Uint64             // so that two calls in one program never try the same port
 )
 
 // FreePorts returns n addresses on this machine whose ports are free, such as 127.0.0.1:20123.
 //
-// A node listens only seconds later, and again after each restart. Meanwhile, the other nodes
-// open connections and listen on port 0, for which the system hands out ephemeral ports. So
-// FreePorts returns no ephemeral port. Only a program that asks for the very port can take it.
+// A node starts to listen on its port only seconds later, and again after each restart. Meanwhile,
+// the other nodes open connections and listen on port 0, for which the system hands out ephemeral
+// ports. So FreePorts returns no ephemeral port. Its ports can then only be taken by a program that
+// asks for exactly the same port.
 func FreePorts(n int) ([]string, error) {
 	var addresses []string
 	for tries := 1; len(addresses) < n; tries++ {

@@ -14,9 +14,10 @@ import (
 // Fence ends the writer with the given name, and aborts its open transaction. The arguments are
 // those of [Client.Writer].
 //
-// Several clients may fence one name at once. Fencing takes several requests, so the clients then
-// fence each other, too. A loser tries again after a random pause. That is safe, because [settle]
-// ends an interrupted transaction as its first call has decided.
+// Several clients may fence the same name at once. Fencing takes several requests, so the clients
+// then also fence each other. A client that loses this race tries again after a random pause. That
+// is safe, because [settle] gives an interrupted transaction the outcome that the first call of
+// settle has chosen.
 func (c *Client) Fence(name string, topics ...string) error {
 	const patience, longestPause = 30 * time.Second, time.Second
 	end := time.Now().Add(patience)
@@ -32,8 +33,9 @@ func (c *Client) Fence(name string, topics ...string) error {
 	}
 }
 
-// isLostRace reports whether another client that uses the same transactional id can cause an error.
-// A coordinator has no error code for a request that meets another one in PREPARE_EPOCH_FENCE.
+// isLostRace reports whether err can be caused by another client that uses the same transactional
+// id. ErrUnknown is among these errors, because a coordinator has no specific error code for a
+// request that arrives while another request has put the id in the state PREPARE_EPOCH_FENCE.
 func isLostRace(err error) bool {
 	code, _ := errors.AsType[sarama.KError](err)
 	return slices.Contains([]sarama.KError{

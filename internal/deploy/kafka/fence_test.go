@@ -30,7 +30,8 @@ func TestRivalsFenceAnOpenTransactionOnKafka(t *testing.T) {
 	fenceAtOnce(t, c)
 }
 
-// fenceAtOnce checks that all rivals succeed, and that the open transaction is aborted.
+// fenceAtOnce lets several clients fence the same writer concurrently. It checks that all of them
+// succeed, and that the writer's open transaction is aborted.
 func fenceAtOnce(t *testing.T, c *Client) {
 	const rounds, rivals = 10, 4
 	require.NoError(t, c.Create(1, "a"))

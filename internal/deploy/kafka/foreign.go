@@ -16,16 +16,19 @@ type Header struct {
 	Value []byte
 }
 
-// foreignFetch bounds a fetch from a foreign partition, in bytes. A server may read hundreds.
+// foreignFetch is the size limit in bytes of a fetch from a foreign partition. It is small, because
+// a server may read hundreds of partitions.
 const foreignFetch = 256 << 10
 
-// Foreign returns a partition of another program's topic. Its batches are small and have the id of
-// the topic, and its records have their times and headers. The caller must close it.
+// Foreign returns a partition of another program's topic. The batches fetched from the partition
+// are small and include the topic's id, and the records include their times and headers. The caller
+// must close the partition.
 func (c *Client) Foreign(topic string, number int) *Partition {
 	return &Partition{client: c, topic: topic, number: int32(number), exists: true, foreign: true}
 }
 
-// describeRecord adds the epoch, time and headers of r, which is in the given batch, to a record.
+// describeRecord copies the leader epoch, the time and the headers of r into to. batch is the batch
+// that contains r.
 func describeRecord(to *Record, batch *sarama.RecordBatch, r *sarama.Record) {
 	to.Epoch = epochOf(batch)
 	switch {
@@ -39,8 +42,9 @@ func describeRecord(to *Record, batch *sarama.RecordBatch, r *sarama.Record) {
 	}
 }
 
-// lastEpoch returns the epoch of the last complete batch in a response. A response without one is
-// at the end of the partition, where the next batch will have at least the epoch of the leader.
+// lastEpoch returns the leader epoch of the last complete batch in a response. A response without a
+// complete batch is at the end of the partition. lastEpoch then returns the leader's epoch, because
+// the next batch will have at least that epoch.
 func (p *Partition) lastEpoch(block *sarama.FetchResponseBlock) int32 {
 	epoch := max(p.epoch, 0)
 	for _, set := range block.RecordsSet {
@@ -51,9 +55,10 @@ func (p *Partition) lastEpoch(block *sarama.FetchResponseBlock) int32 {
 	return epoch
 }
 
-// identify sets the topic id of a batch that was read from block at the offset from. A fetch only
-// names its topic, so identify asks the same broker afterwards. Ids are never used again: if the id
-// is the same before and after a fetch, the records are of that topic.
+// identify sets the topic id of a batch that was read from block at the offset from. A fetch
+// identifies its topic only by name, so identify asks the same broker for the id afterwards. Kafka
+// never reuses an id: if the id is the same before and after a fetch, the records belong to the
+// topic with that id.
 func (p *Partition) identify(b *Batch, block *sarama.FetchResponseBlock, from int64) error {
 	if b.Next == from {
 		if len(block.RecordsSet) > 0 && block.RecordsSet[0].MsgSet != nil {
@@ -74,7 +79,8 @@ func (p *Partition) identify(b *Batch, block *sarama.FetchResponseBlock, from in
 	return nil
 }
 
-// Stable returns the offset of the first record of the oldest open transaction, or else the end.
+// Stable returns the offset of the first record of the oldest open transaction. If no transaction
+// is open, it returns the end offset of the partition.
 func (l *Leader) Stable() (int64, error) {
 	batch, err := l.Fetch(l.end, time.Millisecond)
 	return max(l.First, min(l.end, batch.stable)), err

@@ -41,7 +41,7 @@ func (b *secured) testForeignTopic(t *testing.T) {
 	_, err = p.Fetch(2, time.Second)
 	require.ErrorIs(t, err, kafka.ErrDeleted)
 
-	eventually(t, func() bool { // a new cluster needs a moment for the coordinator
+	eventually(t, func() bool { // a new cluster takes a moment to provide a group coordinator
 		ctx, leave := context.WithCancel(t.Context())
 		defer leave()
 		err := c.Join(ctx, "ours.theirs", sent.Topic, func(_ context.Context, a kafka.Assignment) {

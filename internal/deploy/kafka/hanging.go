@@ -12,9 +12,10 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// SettleHanging ends each transaction that is open in a partition although its coordinator has
-// completed it; [settle] describes the cause. No producer may run, because SettleHanging fences
-// producers. It leaves ongoing transactions alone: a restored Flink job may still have to commit them.
+// SettleHanging ends each transaction that is still open in a partition although its coordinator
+// has completed it; [settle] describes the cause. No producer may be running, because SettleHanging
+// fences producers. It leaves ongoing transactions alone, because a restored Flink job may still
+// have to commit them.
 func (c *Client) SettleHanging() error {
 	open, err := c.openByProducer()
 	if err != nil || len(open) == 0 {
@@ -42,16 +43,18 @@ func (c *Client) SettleHanging() error {
 	return nil
 }
 
-// An openTransaction is what the partitions know of a producer's transaction without a marker.
+// An openTransaction is what the partitions know of a producer's transaction for which they have no
+// commit or abort marker.
 type openTransaction struct {
-	epoch  int32 // the lowest, if the partitions differ
+	epoch  int32 // the producer's epoch; the lowest if the partitions differ
 	topics []string
 }
 
-// settleIfHanging settles a transaction if the state s at its coordinator tells its outcome.
+// settleIfHanging settles the open transaction t if s, the state at its coordinator, tells the
+// outcome of t.
 //
-// The coordinator knows only the last transaction of each id. Flink raises the epoch for each
-// transaction, so the epoch tells whether the last one is the open one.
+// The coordinator knows only the last transaction of each transactional id. Flink raises the
+// producer epoch for each transaction, so the epoch tells whether that last transaction is t.
 func (c *Client) settleIfHanging(s sarama.TransactionState, t *openTransaction) error {
 	if s.ErrorCode != sarama.ErrNoError || t == nil {
 		return errors.Join(errors.New("its coordinator has not described it"), s.ErrorCode)
@@ -60,7 +63,9 @@ func (c *Client) settleIfHanging(s sarama.TransactionState, t *openTransaction) 
 		return errors.New("its coordinator is still completing it")
 	}
 	isLast := int32(s.ProducerEpoch) == t.epoch
-	// A job may happen to have the timeout by which settle remembers the other outcome.
+	// settle records the outcome that it has chosen in the transaction's timeout. A job may happen to
+	// use the timeout that stands for the opposite outcome, and settle would then end the transaction
+	// the wrong way.
 	hasCommitted := s.TransactionState == sarama.TransactionStateCompleteCommit && s.TransactionTimeout != aborting
 	hasAborted := s.TransactionState == sarama.TransactionStateCompleteAbort && s.TransactionTimeout != committing
 	log := c.options.Log.With("id", s.TransactionalID, "topics", t.topics)

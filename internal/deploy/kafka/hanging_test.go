@@ -1,4 +1,4 @@
-// This file tests transactions whose marker the real Apache Kafka has lost.
+// This file uses the real Apache Kafka to test transactions whose commit or abort marker is lost.
 
 package kafka
 
@@ -22,7 +22,7 @@ import (
 
 // cutLastBatch removes the last batch of records from the only segment of a topic.
 func cutLastBatch(t *testing.T, dir, topic string) {
-	const head = 12 // the offset and the length of a batch
+	const head = 12 // bytes for the offset and the length of a batch
 	path := filepath.Join(dir, "data", topic+"-0", "00000000000000000000.log")
 	segment, err := os.ReadFile(path)
 	require.NoError(t, err)
@@ -119,7 +119,8 @@ func TestUnknownOutcomesAreNotSettled(t *testing.T) {
 		"not yet complete":         {"PrepareCommit", 5, week, "still completing"},
 	} {
 		var log bytes.Buffer
-		unconnected := &Client{options: Options{Log: slog.New(slog.NewTextHandler(&log, nil))}} // settle would panic
+		// The client is not connected, so a call of settle would panic.
+		unconnected := &Client{options: Options{Log: slog.New(slog.NewTextHandler(&log, nil))}}
 		s := sarama.TransactionState{TransactionState: c.state, ProducerEpoch: c.epoch, TransactionTimeout: c.timeout}
 		err := unconnected.settleIfHanging(s, &openTransaction{epoch: 5})
 		assert.Regexp(t, c.want, fmt.Sprint(log.String(), err), name)

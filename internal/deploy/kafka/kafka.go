@@ -32,7 +32,7 @@ type Record struct {
 	Value     []byte
 	Headers   []Header // only read by [Client.Foreign]
 	Epoch     int32    // the leader epoch in which it was written; only read by [Client.Foreign]
-	Aborted   bool     // whether its transaction was aborted; only [Partition.Fetch] returns such records
+	Aborted   bool     // its transaction was aborted; only [Partition.Fetch] returns such records
 }
 
 // A Client is a connection to a cluster. It is safe for concurrent use.
@@ -107,8 +107,9 @@ func (o Options) Connect(brokers []string, s Security) (*Client, error) {
 
 var errStarting = errors.New("the broker has not joined its cluster yet")
 
-// addCause adds what sarama leaves out of an error. It says only that it has run out of brokers, both
-// if a broker is starting and lists no broker yet, and if a broker refuses the mechanism of SASL.
+// addCause adds the cause that sarama leaves out of an error. sarama reports only that it has run
+// out of brokers, both if a broker is still starting and lists no brokers yet, and if a broker
+// refuses the SASL mechanism.
 func addCause(err error, brokers []string, conf *sarama.Config) error {
 	hasNoCause := errors.Is(err, sarama.ErrOutOfBrokers) && errors.Unwrap(err) == nil
 	if !hasNoCause {

@@ -14,7 +14,7 @@ import (
 
 // A Mark is the place in a partition up to which a reader has read.
 //
-// An offset alone does not name a place, because Kafka uses offsets again after it has lost the
+// An offset alone does not identify a place, because Kafka reuses offsets after it has lost the
 // newest records of a partition. But each batch of records has the leader epoch in which it was
 // written, and epochs never decrease along a partition. So while nothing is lost, this holds:
 //
@@ -26,11 +26,13 @@ import (
 // offset 7 has epoch 4. So the reader has not seen the records from offset 7 on.
 type Mark struct {
 	Offset int64 `json:"offset"` // of the first record that the reader has not seen
-	Epoch  int32 `json:"epoch"`  // of a batch next to that offset; at the end, also of the leader
+	// Epoch is the leader epoch of a batch next to Offset. At the end of the partition, it may also be
+	// the epoch of the leader.
+	Epoch int32 `json:"epoch"`
 }
 
-// A Leader reads a foreign partition in a single leader epoch. Kafka loses records only between
-// epochs, so all that one Leader returns is consistent. It is safe for concurrent use.
+// A Leader reads a foreign partition within a single leader epoch. Kafka loses records only between
+// epochs, so everything that one Leader returns is consistent. A Leader is safe for concurrent use.
 type Leader struct {
 	*Partition
 
@@ -44,7 +46,7 @@ type Leader struct {
 var ErrNewLeader = errors.New("the partition has a new leader")
 
 // Leader connects to the present leader of a partition of another program's topic. The caller must
-// close the result. If Leader fails, it leaves no connection.
+// close the result. If Leader fails, it leaves no connection open.
 func (c *Client) Leader(topic string, number int) (*Leader, error) {
 	l := &Leader{Partition: c.Foreign(topic, number)}
 	err := l.connected(func() (err error) {
@@ -111,8 +113,8 @@ func (p *Partition) align(m Mark) (Mark, error) {
 	return p.firstAfter(m.Epoch, first, end)
 }
 
-// firstAfter returns the mark before the first batch that is later than an epoch, or else the mark
-// at the end. The partition has the offsets from first to end.
+// firstAfter returns the mark before the first batch whose epoch is greater than epoch. If there is
+// no such batch, it returns the mark at the end. The partition has the offsets from first to end.
 func (p *Partition) firstAfter(epoch int32, first, end int64) (found Mark, err error) {
 	found = Mark{end, max(p.epoch, epoch)}
 	sort.Search(int(end-first), func(i int) bool {
@@ -126,7 +128,8 @@ func (p *Partition) firstAfter(epoch int32, first, end int64) (found Mark, err e
 	return found, err
 }
 
-// holds reports whether the invariant of [Mark] holds in a partition with the given offsets.
+// holds reports whether the invariant of [Mark] holds for m in a partition that has the offsets
+// from first to end.
 func (p *Partition) holds(m Mark, first, end int64) (bool, error) {
 	after, err := p.batchAt(m.Offset)
 	switch {
@@ -145,13 +148,13 @@ func (p *Partition) holds(m Mark, first, end int64) (bool, error) {
 	if err != nil || before.Epoch <= m.Epoch {
 		return err == nil, err
 	}
-	// If compaction has removed the batch before m, batchAt has returned one after m.
+	// If compaction has removed the batch before m, batchAt has returned a batch after m instead.
 	later, err := p.firstAfter(m.Epoch, first, end)
 	return later.Offset >= m.Offset, err
 }
 
-// bounds returns the offset of the oldest record, and the offset after the newest replicated one.
-// A new leader refuses until all its records of earlier epochs are replicated.
+// bounds returns the offset of the oldest record, and the offset after the newest replicated
+// record. A new leader refuses to answer until all its records of earlier epochs are replicated.
 func (p *Partition) bounds() (first, end int64, err error) {
 	if first, err = p.offsetAt(sarama.OffsetOldest); err == nil {
 		end, err = p.offsetAt(sarama.OffsetNewest)
@@ -190,7 +193,7 @@ func (p *Partition) batchAt(offset int64) (Mark, error) {
 	case offset >= block.HighWaterMarkOffset:
 		return noBatch, nil
 	case len(block.RecordsSet) == 0:
-		return Mark{}, sarama.ErrIncompleteResponse // as from slow tiered storage
+		return Mark{}, sarama.ErrIncompleteResponse // slow tiered storage can cause this
 	case block.RecordsSet[0].RecordBatch == nil:
 		return Mark{Offset: offset}, nil // the formats before Kafka 0.11 have no epochs
 	}

@@ -12,22 +12,25 @@ import (
 	"github.com/IBM/sarama"
 )
 
-// An Assignment is the share of a member in one generation of its group.
+// An Assignment has the partitions that a member gets in one generation of its consumer group.
 type Assignment struct {
 	Partitions []int
-	// Commit sets the committed offset of a partition, within a second or when the generation ends.
+	// Commit sets the committed offset of a partition. The offset is sent to Kafka within a second, or
+	// when the generation ends.
 	Commit func(partition int, offset int64)
 }
 
-// leavePatience bounds the wait of [Client.Join] for the coordinator, when its context has ended.
+// leavePatience is how long [Client.Join] waits for the group coordinator after its context has
+// ended.
 const leavePatience = 2 * time.Second
 
-// Join is a member of a consumer group until ctx ends or an error occurs. It calls work in each
+// Join takes part in a consumer group until ctx ends or an error occurs. It calls work once in each
 // generation of the group, with a context that ends with the generation. If work returns earlier,
 // the member joins again. Join does not return while work is running.
 //
-// The group only divides the partitions. A member that was frozen may still work on a partition
-// that another has, so work must fence it.
+// The group only divides the partitions, and does not guarantee exclusive access. A member that was
+// frozen may still work on a partition that now belongs to another member, so work must fence the
+// former owner.
 func (c *Client) Join(ctx context.Context, group, topic string, work func(context.Context, Assignment)) error {
 	m := &member{topic: topic, work: work}
 	ended := make(chan error, 1)
@@ -37,7 +40,8 @@ func (c *Client) Join(ctx context.Context, group, topic string, work func(contex
 		return err
 	case <-ctx.Done():
 	}
-	// Nothing can interrupt a request to join, which waits for dead members.
+	// A join request cannot be interrupted, and may wait a long time for dead members. So make sure
+	// that work is not called again, and wait only briefly for the member to leave.
 	m.working.Lock()
 	m.hasLeft = true
 	m.working.Unlock()
@@ -49,8 +53,9 @@ func (c *Client) Join(ctx context.Context, group, topic string, work func(contex
 	return nil
 }
 
-// A member is the client library's handler of a group. It does all its work in Setup, so that the
-// library never begins to fetch. That would hide the offsets of aborted records and markers.
+// A member implements sarama's handler of a consumer group. It does all its work in Setup, so that
+// sarama never begins to fetch. If sarama fetched the records, it would hide the offsets of aborted
+// records and of transaction markers.
 type member struct {
 	topic string
 	work  func(context.Context, Assignment)
@@ -65,13 +70,14 @@ func (m *member) run(ctx context.Context, c *Client, name string) error {
 	conf := *c.client.Config()
 	conf.Consumer.Return.Errors = false // an error that matters ends the generation
 	conf.Consumer.Group.Heartbeat.Interval = time.Second
-	conf.Consumer.Group.Rebalance.Timeout = 20 * time.Second // below the timeout of the request that waits for it
+	// This timeout must be below that of the join request, which waits for the rebalance.
+	conf.Consumer.Group.Rebalance.Timeout = 20 * time.Second
 	conf.Consumer.Group.Rebalance.GroupStrategies = []sarama.BalanceStrategy{sarama.NewBalanceStrategyRoundRobin()}
-	client, err := c.dialAs(&conf) // a request to join blocks its connection
+	client, err := c.dialAs(&conf) // a separate client, since a join request blocks its connection
 	if err != nil {
 		return fmt.Errorf("consumer group %q: %w", name, err)
 	}
-	defer func() { _ = client.Close() }() // it only fails if it is closed
+	defer func() { _ = client.Close() }() // Close fails only if the client is already closed
 	group, err := sarama.NewConsumerGroupFromClient(name, client)
 	if err != nil {
 		return fmt.Errorf("consumer group %q: %w", name, err)
@@ -91,8 +97,10 @@ func (m *member) Setup(session sarama.ConsumerGroupSession) error {
 	m.working.Lock()
 	defer m.working.Unlock()
 	a := Assignment{Commit: func(partition int, offset int64) {
-		session.ResetOffset(m.topic, int32(partition), offset, "") // only lowers it, as after a restore
-		session.MarkOffset(m.topic, int32(partition), offset, "")  // only raises it
+		// ResetOffset can only lower the offset, which is needed after a restore.
+		session.ResetOffset(m.topic, int32(partition), offset, "")
+		// MarkOffset can only raise the offset.
+		session.MarkOffset(m.topic, int32(partition), offset, "")
 	}}
 	for _, p := range session.Claims()[m.topic] {
 		a.Partitions = append(a.Partitions, int(p))

@@ -27,7 +27,7 @@ type Batch struct {
 	// These fields are only set for a partition of [Client.Foreign].
 
 	TopicID [16]byte // zero if Next is the offset that was fetched
-	Epoch   int32    // of the [Mark] at Next, unless Next is the offset that was fetched
+	Epoch   int32    // the epoch of the [Mark] at Next, unless Next is the offset that was fetched
 	stable  int64    // the last stable offset
 }
 
@@ -45,7 +45,9 @@ type Partition struct {
 	exists bool
 
 	isPinned bool // the epoch must not change; see [Leader]
-	isClosed bool // for good, so that a call which its caller has abandoned opens no connection
+	// isClosed says that the partition is closed for good. It keeps a call that its caller has
+	// abandoned from opening a new connection.
+	isClosed bool
 }
 
 // Partition returns a partition of a topic, which need not exist yet. It is closed with the client.
@@ -161,7 +163,8 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 		return b, err
 	}
 	if p.foreign && len(block.RecordsSet) == 0 && start < block.HighWaterMarkOffset {
-		start = from // an open transaction follows the empty batches, so the epoch at start is unknown
+		// An open transaction follows the empty batches, so the epoch at start is unknown.
+		start = from
 	}
 	b = p.batchOf(block, start)
 	if p.foreign {
@@ -171,13 +174,13 @@ func (p *Partition) fetch(from int64, wait time.Duration) (b Batch, err error) {
 	return b, err
 }
 
-// request fetches from an offset, with the limits of the given request. A broker returns the first
-// batch of records even if it is longer than the limits. request skips empty batches, and also
-// returns the offset after them.
+// request fetches from the offset from, with the limits of the given request. A broker returns the
+// first batch of records even if that batch exceeds the limits. request skips empty batches, and
+// also returns the offset after them.
 func (p *Partition) request(limits sarama.FetchRequest, from int64) (*sarama.FetchResponseBlock, int64, error) {
 	epoch := int32(-1)
 	if p.isPinned {
-		epoch = p.epoch // the broker refuses if its own differs
+		epoch = p.epoch // the broker refuses the fetch if its own epoch differs
 	}
 	// Callers take a batch without records for the end of the partition, so a response that says nothing about the end is not returned.
 	for patience := time.Now().Add(time.Minute); ; {

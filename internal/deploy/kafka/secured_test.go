@@ -344,8 +344,8 @@ func (b *secured) testKeyed(t *testing.T) {
 	})
 }
 
-// javaOfFlink returns a Java as old as that of Flink's images. StateFun's Kafka client cannot sign
-// in with SASL on Java 23 or later.
+// javaOfFlink returns the path of a Java executable that is as old as the Java in Flink's images.
+// StateFun's Kafka client cannot sign in with SASL on Java 23 or later.
 func javaOfFlink(t *testing.T) string {
 	found, err := filepath.Glob("/usr/lib/jvm/*-1[17]-*/bin/java")
 	require.NoError(t, err)

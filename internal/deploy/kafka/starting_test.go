@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// versions has those of the requests Metadata, SaslHandshake and ApiVersions.
+// versions lists the supported versions of the requests Metadata, SaslHandshake and ApiVersions.
 var versions = []sarama.ApiVersionsResponseKey{{ApiKey: 3, MaxVersion: 10}, {ApiKey: 17, MaxVersion: 1}, {ApiKey: 18, MaxVersion: 3}}
 
 func TestStartingBrokerIsUnreachable(t *testing.T) {

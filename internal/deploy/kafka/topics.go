@@ -35,8 +35,9 @@ func (c *Client) CreateKept(partitions int, topics ...string) error {
 }
 
 // CreateCompressed is like CreateKept, for a topic with one partition and many readers. If the
-// topic is new, brokers compress it, whoever writes. They use Snappy, which shrinks nothing by more
-// than a factor of 22, so the limit on a fetch still bounds the memory of a reader.
+// topic is new, the brokers compress its records, whichever producer writes them. They use Snappy,
+// whose compression ratio is at most 22, so the size limit of a fetch still bounds the memory of a
+// reader.
 func (c *Client) CreateCompressed(topic string) error {
 	k := kind{settings: maps.Clone(kept.settings), kept: true}
 	k.settings[compression] = "snappy"

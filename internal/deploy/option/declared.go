@@ -109,7 +109,7 @@ var (
 
 	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option, KafkaRequests.Option, KafkaChanges.Option, BridgePartitions.Option}, KafkaClient)
 
-	// Consuming has those that the topics of a program use, also without replication.
+	// Consuming has the options that a program needs to consume topics, even without replication.
 	Consuming = slices.Concat(Set{LogKafka.Option, LogDeployment.Option}, KafkaClient)
 )
 

@@ -49,13 +49,13 @@ func deployment(given string) (string, string) {
 	return given, ""
 }
 
-// MaxShards is the greatest number of shards of a mirror. Each reads the whole feed.
+// MaxShards is the maximum number of shards of a mirror. Each shard reads the whole feed.
 const MaxShards = 64
 
-// Shards is a choice among the shards of a mirror. The zero value has all.
+// Shards is a subset of the shards of a mirror. The zero value contains all shards.
 type Shards struct {
 	Numbers  []int
-	isChosen bool // it has only Numbers
+	isChosen bool // the subset contains only the shards in Numbers
 }
 
 // Has reports whether a shard is among s.
@@ -67,7 +67,7 @@ func (s Shards) IsAll() bool { return !s.isChosen }
 // IsNone reports whether s has no shard.
 func (s Shards) IsNone() bool { return s.isChosen && len(s.Numbers) == 0 }
 
-// shards is the type of [Shards].
+// shards parses the value of an option of the type [Shards].
 func shards(given string) (s Shards, want string) {
 	switch strings.ToLower(given) {
 	case "", "all":

@@ -1,7 +1,8 @@
 // This file runs a broker in this process.
 
-// Package broker imitates a Kafka broker. It is apart from package kafka so that the servers of
-// native do not link it, and it must not import package kafka, whose tests use it.
+// Package broker imitates a Kafka broker. It is separate from package kafka so that the servers of
+// native do not link it. It must not import package kafka, because the tests of that package import
+// broker.
 package broker
 
 import (
@@ -19,8 +20,8 @@ type Broker struct{ cluster *kfake.Cluster }
 // only when all records of their segment are deleted.
 const segmentInMemory = 4 << 20
 
-// Start starts a broker. It listens with the function listen or, if that is nil, on a free port of the loopback
-// interface.
+// Start starts a broker. It listens with the function listen or, if that is nil, on a free port of
+// the loopback interface.
 func Start(listen func(network, address string) (net.Listener, error)) (*Broker, error) {
 	options := []kfake.Opt{kfake.NumBrokers(1), kfake.BrokerConfigs(map[string]string{"log.segment.bytes": strconv.Itoa(segmentInMemory)})}
 	if listen != nil {
@@ -34,8 +35,9 @@ func Start(listen func(network, address string) (net.Listener, error)) (*Broker,
 	return &Broker{c}, nil
 }
 
-// adaptTopics changes a request to create topics, and leaves it to the broker. Topics keep the broker's small segments. And
-// those of kafka.Client.CreateKeyed get the policy delete, because this broker ignores min.compaction.lag.ms.
+// adaptTopics modifies a request to create topics, and then lets the broker handle the request. All
+// topics keep the broker's small segments. The topics of kafka.Client.CreateKeyed get the cleanup
+// policy delete, because this broker ignores min.compaction.lag.ms.
 func adaptTopics(r kmsg.Request) (_ kmsg.Response, _ error, handled bool) {
 	for _, t := range r.(*kmsg.CreateTopicsRequest).Topics {
 		for i, c := range t.Configs {
