@@ -39,7 +39,7 @@ func Test(t *testing.T, file, text, by, pattern string) (string, error) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(list, overlay, 0o600))
 	command := exec.Command("go", "test", "-vet=off", "-ldflags=-w", "-overlay", list, "-run", pattern, ".")
-	command.Env = append(os.Environ(), "SFC_SLOW=1") // a test that is skipped as slow finds no mistake
+	command.Env = append(os.Environ(), "SFC_SLOW=1") // a skipped slow test could not find the mistake
 	out, err := command.CombinedOutput()
 	return string(out), err
 }

@@ -165,7 +165,7 @@ func TestArchiveInFolder(t *testing.T) {
 	require.Len(t, a.objects("base-*"), 1, "a kill needs no new base")
 }
 
-// refuses returns the output of a server that must not start.
+// refuses runs a server that must refuse to start, and returns its output.
 func (a archive) refuses(flags ...string) string {
 	ctx, cancel := context.WithTimeout(a.t.Context(), time.Minute)
 	defer cancel()
@@ -175,7 +175,7 @@ func (a archive) refuses(flags ...string) string {
 	return string(out)
 }
 
-// accept runs the command that a text proposes.
+// accept runs the command `sfc archive --accept` that text proposes.
 func (a archive) accept(text string) {
 	command := regexp.MustCompile(`sfc archive --accept (\w+)`).FindStringSubmatch(text)
 	require.NotNil(a.t, command, text)
@@ -215,7 +215,8 @@ func (a archive) testStart() {
 	serve(t.TempDir(), func(n *node) { n.call("Till/b/Remind", 1) }, "--restore-if-empty")
 
 	serve(first, func(n *node) {
-		n.awaitMetric("sfc_archive_findings", 2) // Two histories have gone on without this folder.
+		// Two other histories have continued without this folder.
+		n.awaitMetric("sfc_archive_findings", 2)
 		require.Contains(t, a.fails("archive", "--verify"), "open findings")
 		for range 2 {
 			a.accept(a.succeeds("archive"))

@@ -1,4 +1,5 @@
-// This file fences the Kafka producers of a running StateFun job, as a thawed worker can.
+// This file fences the Kafka producers of a running StateFun job, as a frozen worker can do when it
+// resumes.
 
 package clustertest
 
@@ -38,14 +39,15 @@ func (d *deployment) fenceProducers() {
 	}
 }
 
-// openAccounts opens accounts whose keys have a prefix, until the function that it returns is called.
+// openAccounts keeps opening accounts whose keys begin with prefix, until stop is called.
 func (d *deployment) openAccounts(prefix string) (stop func()) {
 	ctx, cancel := context.WithCancel(d.t.Context())
 	var clients sync.WaitGroup
 	for c := range 8 {
 		clients.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
-				_, _ = d.gateway.Session().Call(ctx, conformance.To("Open", fmt.Sprint(prefix, "-", c, "-", i), 1)) // only the traffic matters
+				// Only the traffic matters, so the results are ignored.
+				_, _ = d.gateway.Session().Call(ctx, conformance.To("Open", fmt.Sprint(prefix, "-", c, "-", i), 1))
 			}
 		})
 	}

@@ -65,7 +65,7 @@ type listLoad struct {
 	numbers atomic.Int64
 	failed  atomic.Int64 // calls of generated clients
 
-	patience time.Duration // of the other clients, for one request
+	patience time.Duration // timeout of one request, for the clients that are not generated
 
 	mu     sync.Mutex
 	ops    []history.AppendOp
@@ -82,7 +82,7 @@ func startLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
 	return useLists(t, nodes, kinds)
 }
 
-// useLists is like startLists, for lists that exist.
+// useLists is like startLists, but for lists that already exist.
 func useLists(t *testing.T, nodes []*node, kinds []string) *listLoad {
 	l := &listLoad{t: t, begin: time.Now(), patience: 2 * time.Second, writes: map[*node]time.Duration{}}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -187,7 +187,7 @@ func (l *listLoad) longestPause() (pause time.Duration) {
 // anomalies ends the load, reads all lists that it has used, and checks the history.
 func (l *listLoad) anomalies(n *node) []*history.Anomaly {
 	l.stop()
-	l.patience = time.Minute // The reads wait behind the requests whose clients have given up.
+	l.patience = time.Minute // The reads queue behind requests whose clients have given up.
 	for i := 0; i < int(l.numbers.Load())/numbersPerList+3; i += 2 {
 		require.Eventually(l.t, func() bool { return l.send(l.t.Context(), n, nil, "read", i, i+1) }, 5*time.Minute, 10*time.Millisecond)
 	}

@@ -42,7 +42,8 @@ func inOwnNetwork(t *testing.T) bool {
 	if os.Getuid() != 0 {
 		args = append([]string{"sudo", "--non-interactive", "--preserve-env"}, args...)
 	}
-	run(t, "go", "list", "-deps", "../../../cmd/sfc", "../../../backends/...") // downloads the modules while there is a network
+	// Download the modules while there is still a network.
+	run(t, "go", "list", "-deps", "../../../cmd/sfc", "../../../backends/...")
 	cmd := exec.Command(args[0], args[1:]...)
 	cmd.Stdout, cmd.Stderr = t.Output(), t.Output()
 	require.NoError(t, cmd.Run())

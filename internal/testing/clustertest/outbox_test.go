@@ -66,7 +66,8 @@ func (b builder) outbox(target string) string {
 		"// An Event is", outboxHelpers+"// An Event is")
 }
 
-// A topic receives events. It fails one of five calls, after it has taken some of their events.
+// A topic imitates a topic that receives events over HTTP. It fails one in five calls, after it has
+// taken some of the call's events.
 type topic struct {
 	mu       sync.Mutex
 	random   *rand.Rand
@@ -96,7 +97,8 @@ type event struct {
 	Text     string
 }
 
-// receive checks that each event is the next one or a true duplicate, and returns a status.
+// receive checks that each event is either the next in sequence or an exact duplicate of an earlier
+// event. It returns the HTTP status of the response.
 func (to *topic) receive(t *testing.T, key string, events []event) int {
 	to.mu.Lock()
 	defer to.mu.Unlock()
@@ -161,8 +163,9 @@ func TestOutboxOnFlink(t *testing.T) {
 	}
 }
 
-// testOutbox calls crash when half of the outboxes have their events. It uses many outboxes,
-// because a later event would hide that an earlier one was left behind.
+// testOutbox calls crash when half of the outboxes have their events. It uses many outboxes with
+// few events each: in a single outbox, a later event would trigger another delivery, and so hide
+// that an earlier event was left behind.
 func testOutbox(t *testing.T, n *node, to *topic, outboxes int, crash func()) {
 	want := map[string][]string{"full": fillOutbox(n, "full")}
 	random := sample.Rand(t, 1)
@@ -220,9 +223,10 @@ func fillOutbox(n *node, key string) []string {
 	return slices.Repeat([]string{longest}, most)
 }
 
-// writeEvents adds an event for each of the texts, and sets these in the order of their sequence
-// numbers. It adds all but one at once, and the last one a delay after the topic has acknowledged
-// them, when their relay is about to end.
+// writeEvents adds len(texts) events, and stores their texts in texts in the order of their
+// sequence numbers. It adds all events but the last one concurrently. After the topic has
+// acknowledged them, it waits for delay and adds the last event, at about the time when the
+// outbox's relay ends.
 func writeEvents(n *node, to *topic, key string, texts []string, delay time.Duration) {
 	add := func(i int) {
 		text := fmt.Sprint(key, "-", i)

@@ -1,4 +1,5 @@
-// This file compares the cost of a program in the paper's Python subset with the same program in Go.
+// This file compares the cost of a program in the paper's Python subset with the same program in
+// Go.
 
 package clustertest
 
@@ -38,7 +39,8 @@ func BenchmarkPythonTransfers(b *testing.B) {
 	}
 }
 
-// transferTime sends transfers from 64 clients, and returns the server's microseconds for each.
+// transferTime sends transfers from 64 clients, and returns the server's CPU time per transfer in
+// microseconds.
 func transferTime(b *testing.B, n *node, method string, accounts int64) float64 {
 	const count, metric = 40_000, "process_cpu_seconds_total"
 	stream, before := n.client.Stream(), n.metric(metric)

@@ -25,7 +25,7 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// A column is a field of a loan. Its value is nil for null.
+// A column is a field of a loan. Its function value returns nil if the field is null.
 type column struct {
 	path  string
 	guard string // the pointer that a filter must test first
@@ -39,7 +39,7 @@ func ifNotNil[T any](p *T, value func() any) any {
 	return value()
 }
 
-// columns begins with those that have exact sums.
+// columns lists the fields that queries use. The fields whose sums are exact come first.
 var columns = []column{
 	{"Balance", "", func(l *book.Loan) any { return l.Balance }},
 	{"Terms.Principal", "", func(l *book.Loan) any { return l.Terms.Principal.Decimal }},
@@ -114,7 +114,7 @@ type portfolio struct {
 	*node
 	r     *rand.Rand
 	loans map[int]*book.Loan
-	args  map[string]any // of the query that is being drawn
+	args  map[string]any // the arguments of the random query that is being generated
 }
 
 // change creates, changes and deletes some of the loans.
@@ -151,7 +151,8 @@ func (p *portfolio) change(percent int) {
 	sending.Wait()
 }
 
-// constant returns a value that a column may have, and one of the ways to write it.
+// constant returns a random value that the column c may have, and one of the ways to write that
+// value in a filter.
 func (p *portfolio) constant(c column) (v any, text string) {
 	for v == nil {
 		l := &book.Loan{Parent: book.NewLoan(p.r.IntN(3) - 1)}
@@ -161,7 +162,7 @@ func (p *portfolio) constant(c column) (v any, text string) {
 	text = asJSON(v)
 	switch x := v.(type) {
 	case book.Status:
-		v = min(x, 3) // what its text is read as
+		v = min(x, 3) // the status that the text of x is parsed as
 	case book.Cents:
 		text = pickOne(p.r, text, fmt.Sprintf(`"%v"`, float64(x)/100))
 	case decimal.Decimal:
@@ -179,7 +180,8 @@ func (p *portfolio) constant(c column) (v any, text string) {
 
 func pickOne[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
-// comparison returns a comparison of name, which has the type of a column, with constants.
+// comparison returns a random filter that compares name with constants, and the same filter as a Go
+// function. name is an expression with the type of the column c.
 func (p *portfolio) comparison(name string, c column) (string, func(any) bool) {
 	v, text := p.constant(c)
 	w, other := p.constant(c)
@@ -331,7 +333,8 @@ func (b builder) requireSFC(dir string) {
 	}
 }
 
-// testQueries begins without indexes. The second version has indexes and a migration.
+// testQueries checks random queries on two versions of a program. The first version has no indexes.
+// The second version has indexes and a migration.
 func testQueries(t *testing.T, target string, args []string, queries int) {
 	b := newBuilder(t)
 	p := &portfolio{r: sample.Rand(t, 1), loans: map[int]*book.Loan{}}

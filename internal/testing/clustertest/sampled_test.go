@@ -1,4 +1,4 @@
-// This file compiles the programs whose stored backups name them by their import paths.
+// This file compiles test programs under the import paths that their stored backups record.
 
 package clustertest
 

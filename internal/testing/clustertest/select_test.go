@@ -34,8 +34,8 @@ func (b builder) single(file, target string, edits ...string) string {
 	return b.compile(target, dir, ".")
 }
 
-// nightlyHelpers is added to the recipe. The job cannot pass a loan that has a gate, so it cannot
-// end before the test has killed it.
+// nightlyHelpers is added to the recipe. The job waits at a loan for as long as the loan has a
+// Gate, so the job cannot end before the test has killed the server.
 const nightlyHelpers = `
 //sfc:entity
 type Gate struct{ ID int }
@@ -73,8 +73,8 @@ func TestNightlyJob(t *testing.T) {
 	testNightlyJob(n, loans, n.crash, n.crash)
 }
 
-// TestNightlyJobOnFlink gives the job one worker. With two, half of its calls pass through Kafka,
-// one after another, which is much slower.
+// TestNightlyJobOnFlink runs the nightly job on one worker. With two workers, half of the job's
+// calls would pass through Kafka, one after another, which is much slower.
 func TestNightlyJobOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	exe, d := newBuilder(t).nightly("beam"), newCluster(t, "beam", 1)
@@ -107,7 +107,8 @@ func (n *node) persist(id, name string, args ...any) string {
 	return ""
 }
 
-// testNightlyJob calls the two functions that kill after a quarter and three quarters of the job.
+// testNightlyJob runs the nightly job. It calls the first function in kills after a quarter of the
+// job, and the second after three quarters.
 func testNightlyJob(n *node, loans int, kills ...func()) {
 	const batch = 100
 	for from := -batch; from < loans; from += batch {
@@ -137,12 +138,13 @@ func testNightlyJob(n *node, loans int, kills ...func()) {
 	require.Equal(n.t, []api.Group{{Value: []byte("0"), Count: batch}, {Value: []byte("5"), Count: loans}}, found.Select[0].Groups)
 }
 
-// TestSelectAcrossVersions lets later versions continue a loop in a stored backup. It waits on the
-// first of its two pages.
+// TestSelectAcrossVersions lets later versions of a program continue a loop from a stored backup.
+// In the backup, the loop is waiting on the first of its two pages.
 func TestSelectAcrossVersions(t *testing.T) {
 	sample.Slow(t, "it builds several versions of a program")
 	const source, stored = "testdata/selecting/selecting.go", "testdata/selecting-v1.tar"
-	const hours = 876_000 // The backup has real times, so its wait must not end by itself.
+	// The backup has real times, so the wait must be long enough never to end by itself.
+	const hours = 876_000
 	b := newBuilder(t)
 	start := func(t *testing.T, exe string, args ...string) callers {
 		return callers{jobs{startNode(t, exe, append(args, "--data", t.TempDir(), "--virtual-clock", "--horizon=2000000h")...)}}

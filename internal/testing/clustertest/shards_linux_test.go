@@ -27,12 +27,13 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// postsSource returns a copy of testdata/pay with lists, and with the posts of the conformance suite.
+// postsSource returns a copy of testdata/pay with lists, and with the posts of the conformance
+// suite.
 func (b builder) postsSource() string {
 	dir := b.editedSource("pay", withLists("")...)
 	posts, err := txtar.ParseFile("../../../conformance/cases/processes/posts.txtar")
 	require.NoError(b.t, err)
-	const query = `sfc.Select[Post](ctx, "Coins > 0", nil)` // Earlier releases lack it.
+	const query = `sfc.Select[Post](ctx, "Coins > 0", nil)` // Earlier releases lack sfc.Select.
 	source := strings.NewReplacer("package posts", "package pay", query, "[]error{}").Replace(string(posts.Files[0].Data))
 	source += "\nfunc (t *Till) Close() { sfc.Delete(t) }\n"
 	require.NoError(b.t, os.WriteFile(filepath.Join(dir, "posts.go"), []byte(source), 0o600))
@@ -43,8 +44,8 @@ func (b builder) postsSource() string {
 // A postLoad moves a coin between the posts, adds up their coins, and runs workflows with signals.
 type postLoad struct {
 	t            *testing.T
-	passes       atomic.Int64 // that have begun
-	sums, relays atomic.Int64 // that have succeeded
+	passes       atomic.Int64 // the number of passes that have begun
+	sums, relays atomic.Int64 // the numbers of sums and of relays that have succeeded
 	stop         func()
 }
 
@@ -68,8 +69,9 @@ func startPosts(t *testing.T, gateways ...*node) *postLoad {
 
 // pass moves the coin, and asks one gateway after another until the request has ended.
 //
-// A request goes on after its client has given up. If the client then sent a new one, a slow cluster
-// would get them faster than they end, and the workflows would wait ever longer for the first post.
+// A request keeps running after its client has given up. If the client then sent a new request, a
+// slow cluster would get requests faster than they end, and the workflows would wait ever longer
+// for the first post.
 func (l *postLoad) pass(ctx context.Context, gateways []*node, rnd *rand.Rand) {
 	r := request("Pass", rnd.IntN(12))
 	r.ID = fmt.Sprint("pass-", l.passes.Add(1))
@@ -77,7 +79,8 @@ func (l *postLoad) pass(ctx context.Context, gateways []*node, rnd *rand.Rand) {
 		limited, cancel := context.WithTimeout(ctx, 3*time.Second)
 		a, err := pickOne(rnd, gateways...).client.Call(limited, r)
 		cancel()
-		if err == nil && a.Code != "Unavailable" { // Each outcome keeps the sum.
+		// Success or failure, the sum of the coins stays the same.
+		if err == nil && a.Code != "Unavailable" {
 			return
 		}
 	}
@@ -112,7 +115,8 @@ func (l *postLoad) relay(_ context.Context, gateways []*node, rnd *rand.Rand) {
 	}
 }
 
-// advances waits for the running workflow, and for some more sums.
+// advances waits until the running workflow has ended, and some more sums have succeeded. after
+// names the preceding event, for messages.
 func (l *postLoad) advances(after string) {
 	begin, sums, relays := time.Now(), l.sums.Load(), l.relays.Load()
 	hasAdvanced := func() bool { return l.sums.Load() > sums+4 && l.relays.Load() > relays }
@@ -120,7 +124,8 @@ func (l *postLoad) advances(after string) {
 	l.t.Logf("sums and signals have worked %.0fs after: %s", time.Since(begin).Seconds(), after)
 }
 
-// A mixedLoad has orders with timers and outside calls, lists with a checked history, and posts.
+// A mixedLoad combines three loads: orders with timers and outside calls, lists whose history is
+// checked, and posts.
 type mixedLoad struct {
 	shop  *shop
 	lists *listLoad
@@ -186,7 +191,8 @@ func (n *node) explainFailure() {
 	n.t.Logf("%s has the processes %.2000s (error: %v), and its log ends with:\n%s", n.URL(), list.Body, err, n.Said())
 }
 
-// managerArgs returns the arguments of the server that manages the job. functions is the URL of the function servers of statefun.
+// managerArgs returns the arguments of the server that manages the job. functions is the URL of the
+// function servers of statefun.
 func (d *deployment) managerArgs(functions string) []string {
 	args := []string{"--flink=" + d.cluster.Flink, "--parallelism=2", "--data", d.t.TempDir()}
 	if d.target == "statefun" {
@@ -195,7 +201,8 @@ func (d *deployment) managerArgs(functions string) []string {
 	return append(args, "--job-server="+d.cluster.JobServer)
 }
 
-// TestShardFaults has two replicas of each of three shards, on real Flink and three brokers.
+// TestShardFaults injects faults into a deployment with three shards and two replicas of each, on
+// real Flink and three brokers.
 func TestShardFaults(t *testing.T) {
 	sample.With(t, sample.Engines)
 	b := newBuilder(t)
@@ -243,7 +250,8 @@ func TestShardFaults(t *testing.T) {
 	}
 }
 
-// TestShardOfARelease replaces the servers of a release one by one, under load. Their mirror becomes the only shard.
+// TestShardOfARelease replaces the servers of an earlier release one by one, under load. The mirror
+// of those servers becomes the only shard.
 func TestShardOfARelease(t *testing.T) {
 	sample.With(t, sample.Engines)
 	today := newBuilder(t)
@@ -261,7 +269,9 @@ func TestShardOfARelease(t *testing.T) {
 			if target == "statefun" {
 				roles = slices.Insert(roles, 0, []string{"--role=functions", "--functions=" + functions})
 			}
-			links := t.TempDir() // A server keeps its address if only the link to its executable changes.
+			// Start the servers through symbolic links. A server keeps its address if only the target of its
+			// link changes.
+			links := t.TempDir()
 			link := func(i int, to string) string {
 				name := filepath.Join(links, fmt.Sprint(i))
 				require.NoError(t, os.RemoveAll(name))
@@ -276,7 +286,8 @@ func TestShardOfARelease(t *testing.T) {
 			l := startMixed(t, time.Second, gateways...)
 			l.advances("the start")
 			before := d.topics()
-			for _, n := range slices.Concat(gateways[1:], servers[:len(servers)-2]) { // The managing server is the last.
+			// The managing server is replaced last.
+			for _, n := range slices.Concat(gateways[1:], servers[:len(servers)-2]) {
 				i := slices.Index(servers, n)
 				require.NoError(t, n.Terminate())
 				link(i, exe)
@@ -383,7 +394,8 @@ func checkLostShard(t *testing.T, l mixedLoad, gateways []*node) {
 	require.Eventually(t, isSomeOrderPaid, time.Minute, 50*time.Millisecond, "the processes of the other shards go on")
 }
 
-// checkSubscription checks that a subscriber of one gateway sees the change that another gateway makes.
+// checkSubscription checks that a subscriber of one gateway sees the change that another gateway
+// makes.
 func checkSubscription(t *testing.T, subscribed, other *node) {
 	key := fmt.Sprint("watched-", subscribed.URL()[len("http://127.0.0.1:"):])
 	other.call("NewTill", key)

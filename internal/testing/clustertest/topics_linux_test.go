@@ -1,4 +1,5 @@
-// This file consumes topics of real Kafka, from its Java producer, through faults.
+// This file tests that servers consume topics of real Kafka, written by Kafka's Java producer,
+// while faults occur.
 
 package clustertest
 
@@ -19,8 +20,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// produceWithJava makes the load write through testdata/Produce.java. Each transaction follows an
-// aborted one with the same records.
+// produceWithJava makes the load write through testdata/Produce.java. Each transaction is preceded
+// by an aborted transaction with the same records.
 func (l *eventLoad) produceWithJava(brokers string) {
 	libraries, err := engines.Libraries("kafka")
 	require.NoError(l.t, err)
@@ -49,7 +50,8 @@ func (l *eventLoad) produceWithJava(brokers string) {
 
 const consumedMetric = `sfc_topic_records_total{topic="events"}`
 
-// busyAmong sends events, and returns a server as soon as it has consumed one more.
+// busyAmong sends count events, and returns the first of the servers that is seen to consume a
+// further record.
 func (l *eventLoad) busyAmong(count int, servers ...*node) *node {
 	before := map[*node]float64{}
 	for _, n := range servers {
@@ -88,14 +90,15 @@ func (l *eventLoad) survive(servers ...*node) {
 	if len(servers) > 1 {
 		l.judge(others(frozen)[0])
 	} else {
-		time.Sleep(15 * time.Second) // its session in the group expires
+		time.Sleep(15 * time.Second) // until its session in the consumer group has expired
 	}
 	require.NoError(l.t, frozen.Signal(syscall.SIGCONT))
 	l.busyAmong(round, servers...)
 
 	require.NoError(l.t, l.admin.CreatePartitions("events", 6, nil, false))
-	time.Sleep(2 * time.Second) // for the producer to notice
-	l.keys = "b"                // the earlier keys would change their partitions, and lose their order
+	time.Sleep(2 * time.Second) // until the producer has noticed the new partitions
+	// Use new keys: the earlier keys would move to other partitions, and lose their order.
+	l.keys = "b"
 	l.send(last - l.count)
 	l.judge(servers[0])
 	require.NotZero(l.t, len(l.bad))
@@ -149,18 +152,20 @@ func TestTopicFaultsOnNative(t *testing.T) {
 		}
 		l.survive(servers...)
 
-		for _, name := range []string{"kafka-1", "kafka-2", "kafka-3"} { // one is the group's coordinator
+		// One of these brokers is the group's coordinator.
+		for _, name := range []string{"kafka-1", "kafka-2", "kafka-3"} {
 			pid := cluster.Node(name).PID()
 			l.busyAmong(2000, servers...)
 			require.NoError(t, syscall.Kill(pid, syscall.SIGSTOP))
-			time.Sleep(20 * time.Second) // for the others to replace it
+			time.Sleep(20 * time.Second) // until the other brokers have replaced it
 			require.NoError(t, syscall.Kill(pid, syscall.SIGCONT))
 			l.judge(servers[0])
 		}
 	})
 }
 
-// earlierBackup consumes events on native, and returns a backup that lacks the later ones.
+// earlierBackup consumes events on native, and returns a backup that was taken before the second
+// half of the events.
 func (l *eventLoad) earlierBackup(native, brokers string) string {
 	n := startNode(l.t, native, "--data", l.t.TempDir(), "--kafka="+brokers)
 	l.send(300)
@@ -173,8 +178,8 @@ func (l *eventLoad) earlierBackup(native, brokers string) string {
 	return earlier
 }
 
-// TestTopicFaultsOnFlink has three gateways, two workers and three brokers. They begin with a
-// backup that has seen fewer records than Kafka's committed offsets say.
+// TestTopicFaultsOnFlink runs three gateways, two workers and three brokers. The deployment starts
+// from a backup that has seen fewer records than Kafka's committed offsets say.
 func TestTopicFaultsOnFlink(t *testing.T) {
 	sample.With(t, sample.Engines)
 	b := newBuilder(t)

@@ -49,11 +49,12 @@ type eventLoad struct {
 	produce func([]kafka.Record)
 	rnd     *rand.Rand
 
-	keys   string // begins the keys of further events
+	keys   string // the prefix of the keys of further events
 	count  int
 	seen   map[string][]int
 	shared int
-	bad    map[string]string // the beginnings of the reasons, by the identities of the records
+	// the expected beginning of each dead letter's reason, keyed by [identity]
+	bad map[string]string
 }
 
 // newEventLoad creates the topics of testdata/streams.
@@ -70,7 +71,8 @@ func newEventLoad(t testing.TB, brokers string) *eventLoad {
 	return l
 }
 
-// event returns a record that takes effect, unless reason says why it is a dead letter.
+// event returns the record of a new event. reason is empty if the event must take effect; otherwise
+// it says why the event must become a dead letter.
 func (l *eventLoad) event(key, do, reason string) kafka.Record {
 	l.count++
 	r := kafka.Record{Topic: "events", Key: []byte(key), Value: fmt.Appendf(nil, `{"n":%d,"do":%q,"other":null}`, l.count, do)}
@@ -134,7 +136,8 @@ func (n *node) streams(t require.TestingT) map[string]stream {
 	return all
 }
 
-// topic waits until a topic is as wanted, and returns it.
+// topic waits until isWanted accepts the server's description of a topic, and returns that
+// description.
 func (n *node) topic(name string, isWanted func(api.Topic) bool) (found api.Topic) {
 	n.t.Helper()
 	require.EventuallyWithT(n.t, func(t *assert.CollectT) {
@@ -154,8 +157,8 @@ func isIn(state string) func(api.Topic) bool {
 
 func hasNoLag(x api.Topic) bool { return x.Lag != nil && *x.Lag == 0 }
 
-// judge waits until all events are consumed. Each good one must have taken effect once, in the
-// order of its key, and each bad one must be a dead letter.
+// judge waits until all events are consumed. Each good event must have taken effect exactly once,
+// in order with the other events of its key. Each bad event must be a dead letter.
 func (l *eventLoad) judge(n *node) {
 	l.t.Helper()
 	name := n.topic("events", func(x api.Topic) bool { return x.Group != "" }).DeadLetterTopic
@@ -229,7 +232,7 @@ func TestMetersConsumeReadings(t *testing.T) {
 	require.Equal(t, "PermissionDenied", a.Code)
 }
 
-// TestTopics has every kind of record and function, on each target.
+// TestTopics tests every kind of record and of consuming function, on each target.
 func TestTopics(t *testing.T) {
 	sample.Slow(t, "it builds a program for three targets")
 	b := newBuilder(t)
@@ -278,7 +281,8 @@ func TestTopics(t *testing.T) {
 	}
 }
 
-// TestTopicsMove restores an earlier backup of native on beam, and then one of beam on native.
+// TestTopicsMove restores an outdated backup of native on beam, and then an outdated backup of beam
+// on native.
 func TestTopicsMove(t *testing.T) {
 	sample.Slow(t, "it builds a program for two targets")
 	b, brokers := newBuilder(t), startBroker(t)

@@ -28,7 +28,8 @@ func Work(t *Till) error {
 }
 `}
 
-// work lets 2,048 clients call workflows, each for a till of its own. It returns the rate after a warm-up.
+// work lets 2,048 clients call workflows, each client for a till of its own. It returns the number
+// of workflows per second after a warm-up.
 func (n *node) work(warmUp, measured time.Duration) float64 {
 	const streams, clientsPerStream = 8, 256
 	var done atomic.Int64
@@ -61,8 +62,8 @@ func (n *node) work(warmUp, measured time.Duration) float64 {
 	return rate
 }
 
-// BenchmarkWorkflows reports the workflows a second of the release 971087c0, of today's code, and of
-// today's code with three shards. The servers run one after another.
+// BenchmarkWorkflows reports the workflows per second of the release 971087c0, of the current code,
+// and of the current code with three shards. The servers run one after another.
 func BenchmarkWorkflows(b *testing.B) {
 	today := newBuilder(b)
 	release := today.released("971087c0")

@@ -76,11 +76,13 @@ func (s stored) upgrade(t *testing.T, dir string, edits ...string) *ir.Program {
 	return p
 }
 
-// hasOldCode reports whether processes of the sample wait in code that only its IR has.
+// hasOldCode reports whether processes of the sample wait in old code, which is in the sample's IR
+// but no longer in its source.
 func (s stored) hasOldCode() bool { return s.program == "desks" }
 
-// inAllForms reports whether the run also opens the sample with the release's generated code, and
-// with two forms in turn. The two largest programs do so only with SFC_ALL.
+// inAllForms reports whether this test run also opens the sample with the code that the release has
+// generated, and with two forms of the program in turn. For the two largest programs, it does so
+// only with SFC_ALL.
 func (s stored) inAllForms() bool {
 	return sample.All() || s.program != jobs.program && s.program != desks.program
 }
@@ -89,7 +91,7 @@ func (s stored) inAllForms() bool {
 
 // fromSource is the program as it is compiled today.
 func (s stored) fromSource() string {
-	if s.hasOldCode() { // it is compiled with the sample as its previous version
+	if s.hasOldCode() { // such a program is compiled with the sample as its previous version
 		return "r" + s.release + "/" + s.program + "/source"
 	}
 	return "source/" + s.program

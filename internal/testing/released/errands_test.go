@@ -19,7 +19,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/project/calls"
 )
 
-// errands has processes before, in and after calls of functions with //sfc:outside.
+// errands is a sample whose processes are stopped before, during and after calls of functions with
+// //sfc:outside.
 var errands = stored{"971087c0", "errands"}
 
 func checkErrands(t *testing.T, start start) {

@@ -75,7 +75,8 @@ func TestNative(t *testing.T) {
 		checkEditedJobs(t, func(use func(*calls.Client)) { jobs.serve(t, exe, jobs.upgraded(), dir, use) }, afterWaits)
 	})
 	for _, s := range []stored{{"fab77b21", "jobs"}, {"971087c0", "jobs"}} {
-		t.Run(s.String()+"/folder", func(t *testing.T) { // desks covers the IR and the library of these releases
+		// The sample desks already covers the IR and the library of these releases.
+		t.Run(s.String()+"/folder", func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "data")
 			s.folder(t, dir)
 			checkJobs(t, func(use func(*calls.Client)) { s.serve(t, exe, s.fromSource(), dir, use) })
@@ -206,7 +207,8 @@ func (s stored) tryServe(t *testing.T, exe, program, dir string, use func(*calls
 	if program != "journal" { // only targets with processes have a virtual clock
 		cmd.Args = append(cmd.Args, "--virtual-clock")
 	}
-	if strings.HasPrefix(s.program, errands.program) { // its calls are due before a script can answer them
+	// Hold the processes of errands: their outside calls would be due before a script can answer them.
+	if strings.HasPrefix(s.program, errands.program) {
 		cmd.Args = append(cmd.Args, "--hold")
 	}
 	cmd.Args = append(cmd.Args, flags...)

@@ -19,7 +19,7 @@ var raceBanner = regexp.MustCompile(`(?m)^\*+ Running under ThreadSanitizer .*\n
 // ends. The test then fails if a program has reported a race, or if none has run with the detector.
 func DetectRacesInPrograms(t *testing.T) {
 	logs := t.TempDir()
-	// The flags equal those in .ci/lib.sh, so that both use the same entries of the build cache.
+	// Use the same flags as .ci/lib.sh, so that both share the entries of the build cache.
 	t.Setenv("GOFLAGS", os.Getenv("GOFLAGS")+" -race -gcflags=all=-dwarf=false")
 	// With verbosity=1, the detector writes a log at its start, and not only at the first race.
 	t.Setenv("GORACE", "verbosity=1 atexit_sleep_ms=0 log_path="+filepath.Join(logs, "race"))
