@@ -456,7 +456,8 @@ func unpack(t *testing.T, sample string) (*archivetest.Archive, string) {
 	return a, dir
 }
 
-// The sample has an archive, and a data folder whose spool has two more commits. It must never change.
+// The sample has an archive, and a data folder whose spool has two more commits. It must never
+// change.
 func TestSampleOfVersion1(t *testing.T) {
 	t.Parallel()
 	a, dir := unpack(t, "testdata/v1.zip")

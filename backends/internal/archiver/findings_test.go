@@ -40,7 +40,7 @@ func openArchiver(t *testing.T, args ...string) (*archiver.Archiver, *prometheus
 	return x, metrics
 }
 
-// withFlags is like [openArchiver]. Without the flag archive, the archiver writes to a.
+// withFlags is like [openArchiver], but the archiver writes to a, unless args has --archive.
 func withFlags(t *testing.T, a *archivetest.Archive, args ...string) (*archiver.Archiver, *prometheus.Registry) {
 	x, metrics := openArchiver(t, append([]string{"--archive", a.Dir}, args...)...)
 	if x.Location == a.Dir {
@@ -67,13 +67,15 @@ func copyOf(t *testing.T, dir string) string {
 	return to
 }
 
-// outdated returns a folder whose counter is 1, and its archive, whose counter is 3.
+// outdated returns a data folder in which the counter is 1, and its archive, in which the counter
+// is 3.
 func outdated(t *testing.T) (*archivetest.Archive, string) {
 	a, s := begin(t)
 	s.bump(1)
 	s.stop()
 	old := copyOf(t, s.dir)
-	require.NoError(t, os.Remove(filepath.Join(old, archiver.SpoolFolder, "identity.v1"))) // as in a snapshot of the disk
+	// Without the identity file, the copy passes for the original, as a disk snapshot would.
+	require.NoError(t, os.Remove(filepath.Join(old, archiver.SpoolFolder, "identity.v1")))
 	s = start(t, s.dir, a.Archiver())
 	s.bump(2)
 	s.stop()
@@ -109,7 +111,8 @@ func TestAnOutdatedFolderThatServesDeletesNothing(t *testing.T) {
 			a.Unreachable.Store(false)
 			awaitMetric(t, metrics, "findings", 1)
 			require.Contains(t, a.Findings(), "different histories")
-			for bases := len(a.Files("base-*")); len(a.Files("base-*")) < bases+20; { // Each takes a seventh of the retention.
+			// A base is written once in each seventh of the retention, so 20 bases outlast the retention.
+			for bases := len(a.Files("base-*")); len(a.Files("base-*")) < bases+20; {
 				s.bump(1)
 			}
 			require.Subset(t, a.Files("*"), before)
@@ -276,7 +279,7 @@ func TestALostSpoolOfUploadedCommitsIsNoFinding(t *testing.T) {
 	a, s := begin(t)
 	s.bump(2)
 	a.Await(s.Archiver)
-	dir := copyOf(t, s.dir) // Its stamp does not know of the last upload.
+	dir := copyOf(t, s.dir) // The copy's stamp does not record the last upload.
 	s.stop()
 	files, _ := filepath.Glob(filepath.Join(dir, archiver.SpoolFolder, "*"))
 	for _, file := range files {
@@ -386,7 +389,8 @@ func TestLossesAreFindings(t *testing.T) {
 				require.Equal(t, 1.0, metric(t, metrics, "sfc_archive_findings"))
 				require.Equal(t, gaps, metric(t, metrics, "sfc_archive_gaps_total"))
 				hasEarliest := func() bool { return metric(t, metrics, "sfc_archive_earliest_timestamp_seconds") > 0 }
-				require.Eventually(t, hasEarliest, time.Minute, time.Millisecond) // It is set after the lag.
+				// This metric is updated after the lag has dropped to zero, so wait for it.
+				require.Eventually(t, hasEarliest, time.Minute, time.Millisecond)
 				s.stop()
 			}
 			require.Contains(t, a.Findings(), c.says)

@@ -104,7 +104,8 @@ func TestAnAbandonedFolderMayGoOn(t *testing.T) {
 	s.requireFindings(t, 3*day, 0)
 }
 
-// The other mirror deletes the history of the stopped one a week after its last commit.
+// The running mirror deletes the history of the stopped mirror a week after that mirror's last
+// commit.
 func TestAStoppedMirrorMayHaveExpired(t *testing.T) {
 	for _, idle := range []time.Duration{0, 40 * time.Hour} {
 		for _, stop := range []time.Duration{day, 6 * day, 160 * time.Hour, 8 * day, 20 * day} {

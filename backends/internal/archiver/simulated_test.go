@@ -81,7 +81,7 @@ type dataFolder struct {
 	sequence uint64
 }
 
-// keyState has the number of the last request. A folder's state is nothing else.
+// keyState is the key for the number of the last request, which is a folder's entire state.
 var keyState = []byte("state")
 
 // A machine is an open data folder, and the network of its server. It can die at any step.
@@ -138,7 +138,7 @@ func (m *machine) timeOfLastCommit(t *testing.T) archive.Time {
 	return p.Time
 }
 
-// step reports whether the machine lives to make one more write.
+// step counts one write, and reports whether the machine is still alive to make it.
 func (m *machine) step() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -1,16 +1,17 @@
 // This file simulates the life of an archive, with kills, wrong folders, lost objects and wrong
 // clocks.
 //
-// A history is a series of episodes. Each begins with an accident, has some troubled runs of the
-// server, and ends with a calm run. Each run has a fake clock of its own. After an episode:
+// A history is a series of episodes. Each episode begins with an accident, continues with some runs
+// of the server that are killed or cut off from the store, and ends with an undisturbed run. Each
+// run has its own fake clock. An alert is a refusal to start, a finding or a gap. After an episode:
 //
-//   - Each archived request within the retention can be restored, or the episode has had an alert.
-//   - A server that has gone on without an archived request has had an alert, except after a
+//   - Each archived request within the retention can be restored, or there was an alert.
+//   - If a server has continued without an archived request, there was an alert, except after a
 //     restore.
-//   - An episode without an accident has had no alert.
+//   - If the episode had no accident, there was no alert.
 //
-// An operator then accepts the findings, and only the requests that are lost by then are given up.
-// So an alert excuses no later loss.
+// An operator then accepts the findings, and the test gives up only the requests that are lost by
+// then. So an alert does not excuse a later loss.
 
 package archiver_test
 
@@ -53,7 +54,7 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// A request is one that the server has acknowledged.
+// A request is a client's request that the server has acknowledged.
 type request struct {
 	number, previous int
 	real             time.Time
@@ -70,12 +71,14 @@ type world struct {
 	store    *memoryStore
 	folder   *dataFolder
 	now      time.Time     // the real time
-	offset   time.Duration // of the server's clock
+	offset   time.Duration // how far the server's clock is off
 	requests []*request    // the first one stands for the empty state
 	snapshot func()        // puts an earlier state of the folder back
-	hasLost  bool          // objects, which a restored folder may report again
-	wasOff   bool          // the clock; a restored folder may then report a gap that has expired
-	diary    []string
+	hasLost  bool          // objects were lost; a restored folder may report them again
+	// wasOff says that the clock was wrong at some time. A restored folder may then report a gap that
+	// has expired.
+	wasOff bool
+	diary  []string
 
 	isAlerted, mayAlert, mustAlert bool // in this episode
 }
@@ -186,14 +189,15 @@ func (w *world) accident() {
 	for _, r := range before {
 		w.mustAlert = w.mustAlert || w.isPromised(r) && !slices.Contains(after, r)
 	}
-	// No server can notice that an archive has lost the very objects that its folder does not know.
+	// Lose objects only if the folder knows the whole history. No server can notice the loss of
+	// objects that its folder has never known.
 	if isWhole && w.random.IntN(3) == 0 {
 		w.loseObjects()
 	}
 	w.changeClock()
 }
 
-// restore replaces the folder by one that is restored to a request, if there is one.
+// restore replaces the folder by one that is restored to a random request, if any can be restored.
 func (w *world) restore() {
 	candidates := slices.DeleteFunc(slices.Clone(w.requests), func(r *request) bool { return !w.isPromised(r) })
 	if len(candidates) == 0 {
@@ -217,7 +221,8 @@ func (w *world) restore() {
 }
 
 func (w *world) loseObjects() {
-	// The timelines have random names, so the order is that of the rest of the names.
+	// The timelines have random names, so sort by the rest of each name, to keep the test
+	// reproducible.
 	names := slices.SortedFunc(maps.Keys(w.store.objects), func(a, b string) int {
 		_, a, _ = strings.Cut(a, "-")
 		_, b, _ = strings.Cut(b, "-")
@@ -272,7 +277,7 @@ type run struct {
 	steps     int  // each has a request and a pause
 	fuse      int  // see machine
 	isCutOff  bool // from the store
-	isCalm    bool // it ends after a listing, with a look at the metrics
+	isCalm    bool // no faults; the run ends with a listing and a check of the metrics
 }
 
 // serve runs a server. If the server refuses its folder, an operator accepts the refusal.
@@ -337,9 +342,11 @@ func (w *world) runServer(t *testing.T, r run) (refusal error) {
 		}
 	}
 	for step := 0; step < r.steps && isUp; step++ {
-		pause(time.Millisecond) // The work in the background ends, so the next commit is the request's.
+		// Let the background work finish, so that the next commit is that of the request.
+		pause(time.Millisecond)
 		next := &request{number: len(w.requests), previous: state, real: time.Now().Add(-w.offset)}
-		next.isGivenUp = r.retention < retention // It is of a test.
+		// A shorter retention means that the run only tests a copy of the folder.
+		next.isGivenUp = r.retention < retention
 		b := m.NewBatch()
 		require.NoError(t, b.Set(keyState, []byte(strconv.Itoa(next.number)), nil))
 		length := []time.Duration{time.Second, uploadInterval, retention / 8, retention / 4}[w.random.IntN(4)]
@@ -375,14 +382,16 @@ func (w *world) catalog() *archive.Catalog {
 // isPromised reports whether the archive must be able to restore a request.
 func (w *world) isPromised(r *request) bool {
 	age := w.now.Sub(r.real)
-	if !slices.Contains(w.past(w.folder.state()), r) { // Only its time tells the age of an abandoned request.
+	// For a request in an abandoned history, the archive only knows the age by the commit's timestamp.
+	if !slices.Contains(w.past(w.folder.state()), r) {
 		age = max(age, w.now.Sub(time.Unix(0, int64(r.at))))
 	}
 	return r.isArchived && !r.isGivenUp && age < retention
 }
 
 // plan returns a plan that restores the state after a request, or nil if there is none. After the
-// clock was set back, the time of the request may also name another state. The restore then warns.
+// clock was set back, the request's time may also match another state. The restore then warns, and
+// isAmbiguous is true.
 func (w *world) plan(c *archive.Catalog, r *request) (_ *archive.Plan, isAmbiguous bool) {
 	for _, head := range slices.Backward(c.Timelines) {
 		plan, err := c.Plan(r.at, head.ID)
@@ -435,7 +444,8 @@ func (w *world) outlive() {
 		return // Objects with times in the future do not expire.
 	}
 	if w.hasLost {
-		return // Without its header, an abandoned timeline is the data of another folder.
+		// An abandoned timeline that has lost its header looks like another folder's data, and is kept.
+		return
 	}
 	old := w.past(w.folder.state())
 	w.isAlerted, w.mayAlert, w.mustAlert = false, false, false

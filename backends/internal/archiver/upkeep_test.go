@@ -32,9 +32,10 @@ const (
 type site struct {
 	*memoryStore
 	folder *dataFolder
-	source string // if its servers are mirrors
+	source string // set if the site's servers are mirrors
 
-	replaced *dataFolder // is opened and closed first, as by a mirror that then loads a snapshot
+	// replaced, if not nil, is opened and closed first, as by a mirror that then loads a snapshot.
+	replaced *dataFolder
 
 	listings                   atomic.Int64
 	isUnreachable              atomic.Bool // for listings
@@ -76,7 +77,7 @@ type shift struct {
 	metrics *prometheus.Registry
 }
 
-// serve runs a server whose clock begins at a time after the fake clock's start.
+// serve runs a server. Its clock begins at the start of the fake clock plus after.
 func (s *site) serve(t *testing.T, after, interval time.Duration, use func(shift)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(after)
@@ -106,7 +107,7 @@ func (s *site) serve(t *testing.T, after, interval time.Duration, use func(shift
 	})
 }
 
-// work makes a commit after each pause, for a time.
+// work makes one commit per pause, for the duration length.
 func (s shift) work(length, pause time.Duration) {
 	for end := time.Now().Add(length); time.Now().Before(end); time.Sleep(pause) {
 		require.NoError(s.t, s.writer.Commit(s.m.NewBatch(), pebble.Sync, archiver.Note{}))
@@ -168,7 +169,8 @@ func TestMirrorsOnNewVolumesDeleteTheirPredecessors(t *testing.T) {
 				})
 				if i == 0 && loadsSnapshot {
 					snapshot = *s.folder
-					clear(snapshot.keys["z stamp v1"][32:]) // It does not know of the uploads, so a gap follows.
+					// The snapshot's stamp does not record the uploads, so a gap follows.
+					clear(snapshot.keys["z stamp v1"][32:])
 				}
 			}
 			timelines, err := s.Names(t.Context(), "", "")
