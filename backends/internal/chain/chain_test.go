@@ -17,17 +17,20 @@ import (
 // A server of the model. Its data is the concatenation of the batches that it has applied.
 type server struct {
 	Position, Settled, Changed Position
-	source                     ID // the last valid batch that it has read, or else the first valid record
-	sourceTerm                 byte
-	chunks, data               string
-	last                       ID
-	starts                     byte
-	term                       byte // counts the valid claims
-	cut                        bool // its connection has broken, and it has not found its tip since
-	objects                    bool
-	leads                      bool
-	pending                    message // zero if none
-	reads                      int     // 1 + the length of the data that reads waiting for pending must see; 0 for none
+	// source is the last valid batch that the server has read, or else the first valid record.
+	source       ID
+	sourceTerm   byte
+	chunks, data string
+	last         ID
+	starts       byte
+	term         byte // counts the valid claims
+	cut          bool // its connection has broken, and it has not found its tip since
+	objects      bool
+	leads        bool
+	pending      message // zero if none
+	// reads is 0 if no read waits for pending. Otherwise it is 1 plus the length of the data that
+	// those reads must see.
+	reads int
 }
 
 type message struct {
@@ -121,8 +124,9 @@ func (w *world) truth() (data string) {
 	return data
 }
 
-// judge returns a violation if s could serve what the log lacks, could replace that by a snapshot, or is kept from joining without a reason.
-// It is also a violation if s objects although the log has all its data.
+// judge returns a violation if s could serve data that the log lacks, could replace such data by a
+// snapshot, or is kept from joining without a reason. It is also a violation if s objects although
+// the log has all its data.
 func (m *model) judge(w *world, s server) string {
 	var ends Ends
 	var tip ID
@@ -149,7 +153,7 @@ func (m *model) judge(w *world, s server) string {
 	return ""
 }
 
-// reconnect lets s go on if the log has its tip. Otherwise s falls back, or objects.
+// reconnect lets s continue if the log has its tip. Otherwise s falls back, or objects.
 func (m *model) reconnect(w *world, s *server) {
 	state := s.state()
 	if m.flaw != "reading on after a broken connection" {
@@ -240,7 +244,8 @@ func (m *model) explore(w world) (violation string) {
 			w.send(again)
 			w.repeated, w.twice = true, true
 		})
-		try(s.leads && !waits && w.nSent == 1, func(w *world) { w.servers[i].leads = false }) // it gives up
+		// The leader gives up.
+		try(s.leads && !waits && w.nSent == 1, func(w *world) { w.servers[i].leads = false })
 		next := int(s.Position.Next)
 		try(next < w.nLog && (waits || !s.leads), func(w *world) { w.step(&w.servers[i], next, w.sent[w.log[next]]) })
 		for offset, n := range w.log[:w.nLog] { // an acknowledgement, which may also be lost
