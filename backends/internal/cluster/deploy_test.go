@@ -33,7 +33,7 @@ func TestOnlyGatewaysAnnounceTheirSettings(t *testing.T) {
 	require.Equal(t, "KEY LIMIT", control.Last().Environment)
 }
 
-// A gateway is how users check a version before they deploy it.
+// A gateway must warn too, because users start one to check a version before they deploy it.
 func TestAServerWarnsOfABuildThatDoesNotFollow(t *testing.T) {
 	c := &Config{target: choice.StateFun, Choice: choice.Choice{Engine: option.Remote}}
 	s := &Server{Config: c, Program: &runner.Program{}}
@@ -50,7 +50,7 @@ func TestAServerWarnsOfABuildThatDoesNotFollow(t *testing.T) {
 
 	for _, c.Role = range []string{choice.Gateway, choice.Functions} {
 		versions, warnings := []int{1, 3, 4}, []bool{true, false, false}
-		if c.Role == choice.Functions { // It records each version.
+		if c.Role == choice.Functions { // A function server records each version that it starts with.
 			versions, warnings = []int{3, 1, 1, 2, 1}, []bool{false, true, false, false, true}
 		}
 		for i, version := range versions {
