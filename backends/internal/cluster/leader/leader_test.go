@@ -91,8 +91,8 @@ func (r *revocable) Check(context.Context) error {
 
 func (*revocable) CatchUp(context.Context) error { return nil }
 
-// hanging returns a leader whose turns never end, the addresses of these turns, and a function that
-// starts a process.
+// hanging returns a leader whose turns never end, its database, a channel that receives the address
+// of each turn's process, and a function that starts a process.
 func hanging(t *testing.T, turns int) (l *Leader, db *storage.Engine, asked chan string, start func(address string)) {
 	program, log := gatewaytest.Program(), slog.New(slog.DiscardHandler)
 	db, err := storage.Open(t.TempDir(), program, gatewaytest.Text(), storage.Options{Passive: true, Log: log})
@@ -133,7 +133,8 @@ func TestTurnsFillTheirWindow(t *testing.T) {
 	scheduler, err := l.Scheduler(t.Context())
 	require.NoError(t, err)
 	require.Empty(t, asked, "no turn has ended")
-	require.Eventually(t, func() bool { // Other turns seem to end quickly.
+	// Pretend that other turns end quickly, so that the window grows.
+	require.Eventually(t, func() bool {
 		l.term.mu.Lock()
 		defer l.term.mu.Unlock()
 		for range turns {
@@ -151,7 +152,8 @@ func TestTurnsFillTheirWindow(t *testing.T) {
 	require.Empty(t, asked)
 }
 
-// A stored leg makes its process due later than all that wait, but its turn still runs.
+// When a leg is stored, its process becomes due later than all waiting processes. But its turn is
+// still running, and must keep its place in the window.
 func TestATurnKeepsItsPlaceBetweenItsLegs(t *testing.T) {
 	l, db, asked, start := hanging(t, 1)
 	start("first")
