@@ -123,7 +123,8 @@ func TestACollectionSeesTheWritesOfOtherShards(t *testing.T) {
 		s := newSharded(t, 3)
 		s.options = append(s.options, s.withSignals())
 		home := mirror.ShardOf("SfcSignal", held, s.shards)
-		// The feed has shown that a process has read, so it may have a handle that no snapshot has.
+		// The feed shows that a process has read an entity. So the process may hold a handle of a signal
+		// that appears in no snapshot.
 		reader := s.start((home+1)%s.shards, execution.Process{Untimed: true, Stack: []byte{0}})
 		s.last++
 		read := txn.Part{Epoch: s.control.Epoch(), Tx: s.last, Of: 1, Key: reader}
@@ -146,7 +147,8 @@ func TestASignalThatAnotherShardHoldsIsKept(t *testing.T) {
 		pass(time.Minute)
 		s.hasSignals(held)
 
-		s.replicas[(home+2)%s.shards].close() // It might have a handle.
+		// The stopped shard might have a handle, so the signal must stay.
+		s.replicas[(home+2)%s.shards].close()
 		s.append(s.decide(txn.Part{Key: "root"}, processPart(t, holder, 1, nil))...)
 		pass(time.Minute)
 		s.hasSignals(held)

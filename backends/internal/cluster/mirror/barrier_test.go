@@ -1,5 +1,5 @@
-// This file tests that all shards answer at the same point of the serial order. Each test has a feed
-// on which a simpler rule gives a wrong answer.
+// This file tests that all shards answer at the same point of the serial order. Each test has a
+// feed on which a simpler rule gives a wrong answer.
 
 package mirror_test
 
@@ -42,7 +42,7 @@ func TestABarrierWaitsForEarlierTransactions(t *testing.T) {
 		early, late := s.transfer(a, b, 1), s.transfer(c, s.account(0, 1), 10)
 		s.append(early[0])
 		answer := s.asker.asking(a, b, c)
-		s.append(late...) // It is complete first, but must not overtake.
+		s.append(late...) // This transaction is complete first, but must not overtake.
 		pass(time.Second)
 		s.append(early[1])
 		require.Equal(t, "[99 101 100]", answer())
@@ -55,7 +55,8 @@ func TestAShardOrdersTheTransactionsOfOthers(t *testing.T) {
 		first, foreign, last := s.transfer(a, x, 1), s.transfer(x, y, 10), s.transfer(b, y, 50)
 		s.append(last[0])
 		answer := s.asker.asking(a, b, x, y)
-		// Only the transfer within shard 2 shows that the first one precedes the barrier.
+		// Only the transaction foreign, within shard 2, shows that first precedes last, and so belongs
+		// before the barrier.
 		s.append(slices.Concat(first, foreign, last[1:])...)
 		require.Equal(t, "[99 50 91 160]", answer())
 	})
@@ -230,7 +231,7 @@ func (l deafLog) Fetch(from int64, wait time.Duration) (kafka.Batch, error) {
 	return b, err
 }
 
-// startWhole starts a mirror with one shard on the same feed. Its control log is its own.
+// startWhole starts a mirror with one shard on the same feed, but with a separate control log.
 func (s *sharded) startWhole() (*member, *feed.Control) {
 	log := newLog()
 	_, err := log.Append([]byte("first"), fmt.Appendf(nil, `{"version":1,"first":%d}`, s.control.Epoch()))
@@ -309,7 +310,8 @@ func (l *load) writeSome(n int) {
 	}
 }
 
-// compare asks the whole mirror and the shards at two barriers between which the feed has no part.
+// compare checks that the unsharded mirror and the shards give the same answers. It asks them at
+// two barriers between which the feed has no part.
 func (l *load) compare(whole *member, rounds int) {
 	for range rounds {
 		for range l.random(8) {
@@ -390,7 +392,8 @@ func TestPagesAndErrorsEqualThoseOfAWholeMirror(t *testing.T) {
 			{Type: "Account", Limit: 5, Order: "Balance"},
 			{Type: "Account", Limit: 5, Order: "owner", Descending: true, KeysOnly: true},
 			{Type: "Account", Limit: 2, Where: "60 / (Balance - 5) != 0"}, // It fails on a later page.
-			{Type: "Account", Limit: 20, Where: "owner >= 's'"},           // One shard has more than its share.
+			// One shard has more than its share of the matches.
+			{Type: "Account", Limit: 20, Where: "owner >= 's'"},
 			{Type: "Account", Limit: 20, Order: "Balance", Descending: true},
 			{Type: "Account", Count: true, Where: "60 / Balance > 0"},
 			{Type: "Account", Where: "Balanc > 1"},

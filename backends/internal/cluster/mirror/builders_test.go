@@ -1,4 +1,5 @@
-// This file tests which replicas a rebuild chooses. The others lose their request ids.
+// This file tests which replicas a rebuild chooses as builders. The choice matters, because the
+// other replicas load the builder's snapshot, and so lose their own request ids.
 
 package mirror_test
 
@@ -24,7 +25,7 @@ func (s *sharded) record(prefix string, n int) {
 	pass(5 * time.Second)
 }
 
-// entityKeys names no requests, like an engine whose answers have expired.
+// entityKeys is like keys, but omits request ids, as an engine does whose answers have expired.
 func (s *sharded) entityKeys(ctx context.Context, f func(string) error) error {
 	return s.keys(ctx, func(name string) error {
 		if name[0] == '/' {
@@ -34,7 +35,8 @@ func (s *sharded) entityKeys(ctx context.Context, f func(string) error) error {
 	})
 }
 
-// checkOldIDs rebuilds the mirror through one gateway, and checks that a replica then has the old ids.
+// checkOldIDs rebuilds the mirror through the gateway asked, and checks that replica then has want
+// request ids that begin with "old".
 func (s *sharded) checkOldIDs(asked, replica *member, want int) {
 	asked.rebuild(s.entityKeys)
 	pass(10 * time.Second)

@@ -19,12 +19,12 @@ func processorTime(b *testing.B) time.Duration {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
-// BenchmarkShard reports the processor time that one of several shards takes for each transaction in
-// the feed. The transactions are those of BenchmarkMirror, and the feed is in memory.
+// BenchmarkShard reports the processor time that one of several shards takes for each transaction
+// in the feed. The transactions are those of BenchmarkMirror, and the feed is in memory.
 func BenchmarkShard(b *testing.B) {
 	const n = 200_000
 	d := withAccounts(b, 10_000, n)
-	d.cells = nil // The collector would scan them.
+	d.cells = nil // Go's garbage collector would spend time scanning them.
 	for _, shards := range []int{1, 2, 4, 8, 16} {
 		b.Run(fmt.Sprint(shards), func(b *testing.B) {
 			d.t = b

@@ -161,8 +161,8 @@ func newDeployment(t testing.TB) *deployment {
 	return d
 }
 
-// inBubble runs a test with the clock of package synctest. The test must not be parallel: Pebble keeps
-// channels in pools, and a channel must not enter or leave a bubble.
+// inBubble runs a test with the clock of package synctest. The test must not be parallel: Pebble
+// keeps channels in pools, and a channel must not enter or leave a bubble.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	emptyPools()
 	defer emptyPools()

@@ -35,7 +35,8 @@ func (m *Mirror) Program() *runner.Program { return m.o.Program }
 func (m *Mirror) IsLeader() bool                       { return m.first().isLeader() }
 func (m *Mirror) ProcessMetrics() prometheus.Collector { return m.first().metrics }
 
-// Rebuilt lets a mirror with one shard take part in the rebuild that another deployment makes in its feed.
+// Rebuilt makes a mirror with one shard take part in a rebuild that another deployment runs on the
+// same feed.
 func (m *Mirror) Rebuilt(ctx context.Context, epoch int64) (finish func() error, _ error) {
 	at, p := site{shard: m.first()}, plan{Epoch: epoch}
 	_, err := beginBuild(ctx, at, p)

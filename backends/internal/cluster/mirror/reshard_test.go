@@ -438,7 +438,8 @@ func sizeOf(t testing.TB, dir string) (size int64) {
 	return size
 }
 
-// follow applies the feed of d in one shard of n, which is alone in its control log. It returns the data folder.
+// follow applies the feed of d to one of n shards, and returns the shard's data folder. The shard
+// gets a control log of its own.
 func follow(t testing.TB, d *deployment, shard, n int) string {
 	control, dir := newLog(), t.TempDir()
 	_, err := control.Append([]byte("first"), fmt.Appendf(nil, `{"version":2,"first":%d,"shards":%d}`, d.control.Epoch(), n))

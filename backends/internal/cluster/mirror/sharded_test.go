@@ -1,5 +1,5 @@
-// This file runs deployments whose mirror has several shards, each on a gateway of its own. A ledger
-// writes their feed, part by part.
+// This file runs deployments whose mirror has several shards, each on a gateway of its own. The
+// tests play the engine, and write the feed part by part.
 
 package mirror_test
 
@@ -27,7 +27,7 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// A valve is a gateway's view of the feed, which can end early.
+// A valve is a gateway's view of the feed. It hides the records from the offset end on.
 type valve struct {
 	feed.Log
 	end atomic.Int64
@@ -66,7 +66,8 @@ type replica struct {
 func newSharded(t *testing.T, shards int) *sharded {
 	s := &sharded{deployment: newDeployment(t), shards: shards, balances: map[string]int{}}
 	require.NoError(t, s.control.SetShards(t.Context(), shards))
-	time.Sleep(time.Millisecond) // or the state would count as just read
+	// Without a pause, the fake clock would make the old state count as just read.
+	time.Sleep(time.Millisecond)
 	require.NoError(t, s.control.Begin(t.Context()))
 	return s
 }
@@ -171,7 +172,7 @@ func (s *sharded) write(key string, amount int) txn.Part {
 
 func read(key string) txn.Part { return txn.Part{Type: "Account", Key: key} }
 
-// decide makes parts those of a new transaction with a recorded request.
+// decide turns parts into the parts of a new transaction with a recorded request.
 func (s *sharded) decide(parts ...txn.Part) []txn.Part {
 	s.last++
 	for i := range parts {
@@ -195,7 +196,7 @@ func (s *sharded) append(parts ...txn.Part) {
 	s.divert(records)
 }
 
-// processPart returns the part that stores a process, or removes it if that is nil.
+// processPart returns the part that stores the process p, or that removes the process if p is nil.
 func processPart(t testing.TB, key string, revision int64, p *execution.Process) txn.Part {
 	part := txn.Part{Key: key, Access: txn.Written, Before: revision}
 	if p != nil {
@@ -207,7 +208,8 @@ func processPart(t testing.TB, key string, revision int64, p *execution.Process)
 	return part
 }
 
-// asking begins a query, whose barrier is in the feed when asking returns. The result returns the balances in the order of the keys.
+// asking begins a query, and returns once the query's barrier is in the feed. The returned function
+// waits for the balances, and returns them in the order of the keys.
 func (m running) asking(keys ...string) func() string {
 	var selections []api.Selection
 	for _, key := range keys {

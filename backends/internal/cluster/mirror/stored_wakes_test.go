@@ -40,7 +40,7 @@ func (x *turns) firstTurns(o *mirror.Options) {
 	}
 }
 
-// report lets the engine report the process that a part starts.
+// report makes the engine report the process that the part p starts, when a rebuild asks for it.
 func (s *sharded) report(p txn.Part) {
 	divert := s.divert
 	s.divert = func(records []kafka.Record) {
@@ -103,7 +103,7 @@ func TestWakesOutlastARestart(t *testing.T) {
 			pass(time.Second)
 			s.wake(0, "token")
 			pass(time.Second)
-			s.listener(1, "other") // The stored cursor passes the wake.
+			s.listener(1, "other") // This write makes the shard store a cursor past the wake.
 			pass(time.Minute)
 			if from == "snapshot" {
 				s.replicas[1].close()
@@ -200,8 +200,8 @@ func TestARebuildForgetsTheWakesOfOtherShards(t *testing.T) {
 	}
 }
 
-// The engine has decided the wake in the old epoch, and writes it after it has listed its keys. So
-// the wake reports last, and the listener's shard may be whole before that.
+// The engine has decided the wake in the old epoch, but writes it only after listing its keys. So
+// the wake reports last, and the listener's shard may finish its rebuild before then.
 func TestARebuildKeepsAWakeInFlight(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
 	slowReports := func(o *mirror.Options) {

@@ -22,7 +22,8 @@ import (
 	"github.com/stateful-entities/sfc/runner/txn"
 )
 
-// turns records the turns that leaders ask for, and gives them a wake function.
+// turns records the turns that leaders ask for. Its method option also adds a wake function to the
+// program.
 type turns struct {
 	mu    sync.Mutex
 	woken map[string][]string // by address
@@ -132,7 +133,7 @@ func TestWakesForADeadShardTakeNoTurns(t *testing.T) {
 }
 
 // lateListener starts a wake that is due a second later, and then its listener. So the listener's
-// shard passes over the wake, and only an offer can deliver it.
+// shard sees the wake before it has a listener, and only an offer can deliver the wake.
 func (s *sharded) lateListener(from, to int, token string) string {
 	s.wakeAt(from, token, time.Now().Add(time.Second))
 	pass(time.Second / 2)
@@ -245,7 +246,8 @@ func TestATimerOvertakesNoWakeInANewTerm(t *testing.T) {
 	}
 }
 
-// The earliest wake arrives last, when the scheduler already sees as many as it may.
+// The earliest wake arrives last, when the scheduler has already been shown the maximum number of
+// wakes.
 func TestATimerOvertakesNoWakeThatArrivesLate(t *testing.T) {
 	x := &turns{woken: map[string][]string{}}
 	deployShards(t, func(t *testing.T, s *sharded) {
