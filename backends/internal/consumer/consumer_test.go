@@ -54,12 +54,12 @@ func (f *frame) Results() []any { return nil }
 
 func (f *frame) Enc(*runner.Enc) {}
 
-// An engine does what the code of package lanes does.
+// An engine is a fake executor, which imitates the code that package lanes generates.
 type engine struct {
 	execution.Executor
 	mu     sync.Mutex
 	rnd    *rand.Rand
-	faults int // of a hundred requests
+	faults int // percentage of the requests that fail
 	isOpen bool
 	late   []*frame // requests that have timed out, and may still commit
 	data
@@ -142,7 +142,7 @@ func (e *engine) run(f *frame) (string, *sfc.Error) {
 // A site is a broker with the topic t, and an engine.
 type site struct {
 	t       *testing.T
-	broker  *broker.Broker // nil for a real one
+	broker  *broker.Broker // nil if the test uses a real broker
 	brokers []string
 	kafka   *kafka.Client
 	admin   sarama.ClusterAdmin
@@ -180,7 +180,8 @@ type server struct {
 	stop func()
 }
 
-// start starts a server. Those with different prefixes all believe that they own all partitions.
+// start starts a server. Servers with different prefixes are in different consumer groups, so each
+// believes that it owns all partitions.
 func (s *site) start(prefix string) *server {
 	fn := &runner.Func{Name: "consume", Consumer: true, Params: []string{"lane", "from", "to", "values"}, New: func() runner.Frame { return &frame{} }}
 	program := &runner.Program{Funcs: []*runner.Func{fn}, Types: []*runner.EntityType{{Name: "SfcLane", New: func() any { return new(struct{}) }}}}
@@ -217,7 +218,7 @@ func (x *server) await(state string) string {
 	return d.Detail
 }
 
-// send numbers events, and writes them.
+// send assigns numbers to the events, and writes them to the topic.
 func (s *site) send(events ...event) {
 	var records []kafka.Record
 	for _, e := range events {
@@ -315,7 +316,8 @@ func TestRandomFaults(t *testing.T) {
 	s.engine.locked(func() { require.Equal(t, want, s.engine.seen) })
 }
 
-// A lane that waits holds up no other, however many records it has, and queues few of them.
+// A lane that waits for a retry holds up no other lane, however many records it has, and it keeps
+// only a few of them in its queue.
 func TestWaitingLane(t *testing.T) {
 	s := newSite(t, 1)
 	require.NotEqual(t, laneOf([]byte("a")), laneOf([]byte("b")))
@@ -406,7 +408,7 @@ func TestLatestOfANewTopicIsItsStart(t *testing.T) {
 	s.awaitSeen("a", 0)
 }
 
-// A running server follows when the engine goes back to a savepoint.
+// When the engine goes back to a savepoint, a running server goes back to the restored positions.
 func TestEarlierData(t *testing.T) {
 	s := newSite(t, 1)
 	s.send(event{Key: "a"})
@@ -471,7 +473,8 @@ func TestRecreatedTopicStops(t *testing.T) {
 	s.awaitSeen("a", 0, 1, 2, 3, 4)
 }
 
-// The envelope of a request on a cluster would exceed the depth that package json reads.
+// The value itself is valid JSON, but within the envelope of a request on a cluster it would exceed
+// the nesting depth that package json accepts.
 func TestDeepValueIsADeadLetter(t *testing.T) {
 	s := newSite(t, 1)
 	s.send(event{Key: "a", Raw: []byte(strings.Repeat("[", 9997) + strings.Repeat("]", 9997))}, event{Key: "a"})

@@ -19,8 +19,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/testing/sample"
 )
 
-// pretendRead lets the lane of a key have read n more records, which the broker then seems to have
-// lost. The in-memory broker cannot lose records itself.
+// pretendRead moves the position of a key's lane forward by n records, so that the broker seems to
+// have lost these records. The in-memory broker cannot lose records itself.
 func (s *site) pretendRead(key string, partitions int, n int64) {
 	s.engine.locked(func() {
 		name := laneName("t", kafka.PartitionOf(key, partitions), laneOf([]byte(key)))
@@ -87,7 +87,8 @@ func TestResumeRepeatsNoRecord(t *testing.T) {
 	s.awaitSeen("b", 1, 2, 4)
 }
 
-// Only the check at the start of a run finds a loss, so a run must end with its leader.
+// Only the check at the start of partition.run finds a loss, so run must return when Kafka elects a
+// new leader.
 func TestRunEndsWithItsLeader(t *testing.T) {
 	s := newSite(t, 1)
 	p := s.stoppedRun()
@@ -100,7 +101,8 @@ func TestRunEndsWithItsLeader(t *testing.T) {
 	require.ErrorIs(t, <-ended, kafka.ErrNewLeader)
 }
 
-// stoppedRun lets a server consume one record, and returns a run of it that has not begun.
+// stoppedRun lets a server consume one record and stops it. It returns a partition of that server
+// whose method run has not been called yet.
 func (s *site) stoppedRun() *partition {
 	x := s.start("a")
 	s.send(event{Key: "a"})
@@ -146,7 +148,8 @@ func TestResumeFencesDelayedCommits(t *testing.T) {
 	s.awaitSeen("a", 0)
 }
 
-// The loss reaches before the start of the consumer. A resume fails after it has moved the lanes.
+// The lost records begin before the offset at which the consumer has started. A first attempt to
+// resume fails after it has moved the lanes.
 func TestInterruptedResumeSkipsNothing(t *testing.T) {
 	s := newSite(t, 1)
 	p := s.stoppedRun()
@@ -172,8 +175,9 @@ func TestClosedLeaderStaysClosed(t *testing.T) {
 	require.ErrorIs(t, err, net.ErrClosed)
 }
 
-// The lane has run the records 1 and 2, and after their loss another one at offset 1, in epoch 1.
-// Then a second unclean election brings back the replica that has the records 1 and 2.
+// The lane has run the records 1 and 2. After Kafka lost them, the lane has run a new record at
+// offset 1, in epoch 1. Then a second unclean election brings back the replica that has the
+// original records 1 and 2.
 func TestReturnedRecordsDoNotRunAgain(t *testing.T) {
 	s := newSite(t, 1)
 	s.stoppedRun()
@@ -268,7 +272,7 @@ func TestLostWritesOnKafka(t *testing.T) {
 	s.awaitSeen("a", 0, 1, 2, 3, 4, 5, 6, 7, 8, 9)
 }
 
-// cutSegment keeps the first batches in a file of Kafka's log.
+// cutSegment truncates a segment file of Kafka's log to the given number of batches.
 func cutSegment(t *testing.T, file string, batches int) {
 	const head = 12 // the offset of a batch, and then the length of its rest in 4 bytes
 	data, err := os.ReadFile(file)

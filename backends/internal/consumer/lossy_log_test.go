@@ -1,5 +1,5 @@
-// This file has a partition that can lose records. The in-memory broker serves all requests but
-// those for its records and offsets.
+// This file has a partition that can lose records. The in-memory broker serves all requests except
+// those for this partition's records and offsets.
 
 package consumer
 
@@ -127,7 +127,8 @@ func (l *lossyLog) put(keys ...string) {
 	}
 }
 
-// elect makes a replica with the given batches the leader, and returns the batches of the former.
+// elect makes a replica with the given batches the leader, and returns the batches of the former
+// leader.
 func (l *lossyLog) elect(replica []loggedBatch) (former []loggedBatch) {
 	l.with(func() { former, l.batches = l.batches, slices.Clone(replica); l.epoch++ })
 	l.c.ShufflePartitionLeaders()
@@ -192,7 +193,7 @@ func TestReturnedRecordsUnderRejections(t *testing.T) {
 	}
 }
 
-// The commit of a stop is repeated after the resume.
+// The commit that has stopped the topic arrives again after the resume, and must have no effect.
 func TestResumeFencesDelayedStops(t *testing.T) {
 	l := newLossyLog(t)
 	l.put("a", "a")

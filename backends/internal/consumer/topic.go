@@ -137,7 +137,7 @@ func withLeader[T any](ctx context.Context, t *topic, partition int, f func(*kaf
 
 // await returns the error for a topic that does not exist. If the topic is to be consumed from its
 // latest offset, await also stores an origin without a topic id. That origin says that the topic is
-// newer than the consumer, so none of its records must be skipped.
+// newer than the consumer, so all of its records must be consumed.
 func (t *topic) await(ctx context.Context, v view) error {
 	missing := fmt.Errorf("topic %q does not exist at %s: create it, or check its name in sfc.yaml", t.Name, t.c.Brokers)
 	if v.stored != "" || !t.Latest {
