@@ -6,7 +6,8 @@
 //	      │           (the replicated log, if any)
 //	Recorder.Commit   appends it to the spool, and commits it             recorder.go, spool.go
 //	upload.ship       sends the spool to the store, once a second         upload.go
-//	upload.compare    lists the archive, and raises findings              compare.go, memory.go, former.go
+//	upload.compare    lists the archive, and raises findings              compare.go, memory.go,
+//	                                                                        former.go
 //	upload.maintain   prunes the archive, and writes bases                base.go
 //
 // Only the first two delay a commit, and neither uses the store. Standbys have a spool too, so that a new leader can upload what its

@@ -4,10 +4,12 @@
 // and answers. There are four kinds of logs. All but the last have a single partition:
 //
 //	feed        the parts of decided transactions, which the engine writes (package txn) and mirrors read (package mirror)
-//	snapshots   copies of a shard of the mirror, from which new replicas start, so that the beginning of the feed can be deleted
+//	snapshots   copies of a shard of the mirror, from which new replicas start, so that the
+//	            beginning of the feed can be deleted
 //	control     the state of the deployment: which feed is kept, its newest snapshot, whether writes are refused (control.go),
 //	            which gateway schedules processes (leader.go), and the versions that may have written them (programs.go)
-//	replies     what shards reply to the questions that other gateways have put into the feed (question.go)
+//	replies     what shards reply to the questions that other gateways have put into the feed
+//	            (question.go)
 package feed
 
 import (

@@ -8,7 +8,8 @@
 //	shard.go      runs one replica, and waits for it
 //	follow.go     reads the feed, and applies whole transactions in their serial order
 //	share.go      decides what belongs to a shard
-//	snapshot.go   starts a replica from a snapshot, writes snapshots, and deletes the beginning of the feed
+//	snapshot.go   starts a replica from a snapshot, writes snapshots, and deletes the beginning of
+//	              the feed
 //	ask.go        asks shards a question; tally.go decides when their replies suffice
 //	answer.go     answers questions
 //	query.go      asks queries, and for the health of the shards
