@@ -40,7 +40,8 @@ import (
 //	r ID            → 8 bytes: position of the request with this id. If the client chose the id, this key stays when
 //	                  the entry is deleted, so that the id does not run again (but see forget.go)
 //	t DUE ID        → empty: the process with this id is due   DUE: seconds since 1970 in 8 bytes, nanoseconds in 4, big-endian
-//	u TOKEN         → 8 bytes, like "clock": when a wake in another shard of a mirror was due (wakes.go)
+//	u TOKEN         → 8 bytes, like "clock": when a wake in another shard of a mirror was due
+//	                  (wakes.go)
 //	w TOKEN         → 8 bytes: id of the process that listens for this token
 //	x POSITION ID   → 8 bytes: when the process has ended, like "clock"; then its REQUEST, if it has one
 //	z …             → the timeline and position of the folder in its archive (package archiver)
