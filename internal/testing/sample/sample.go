@@ -4,7 +4,8 @@
 //	SFC_SEED    the seed of all random choices; 1 by default
 //	SFC_SLOW    if 1, the slow tests run too, each with a sample of its cases
 //	SFC_ALL     if 1, the slow and the heavy tests run too, and all tests take all of their cases
-//	SFC_WITH    the tools that tests may use besides Go, separated by commas: node, python, browser, nginx, delve, engines
+//	SFC_WITH    the tools that tests may use besides Go, separated by commas:
+//	            node, python, browser, nginx, delve, engines
 //	SFC_UPDATE  if 1, tests rewrite their golden files
 package sample
 
