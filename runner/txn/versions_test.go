@@ -75,6 +75,30 @@ func TestAnOlderVersionRunsNoQueuedTokenOfANewerOne(t *testing.T) {
 	require.Empty(t, w.left())
 }
 
+// A build without the previous version has the version number 1 again, and numbers its functions
+// anew. So it misreads or refuses the messages of transactions that are under way.
+func TestABuildWithoutThePreviousVersion(t *testing.T) {
+	transfer := []method{m(0, put('a'), call_(1)), m(1, put('b')), m(1, put('x'))}
+	begin := func(version int) (*model, *world) {
+		running := newModel(2, nil, transfer)
+		running.prog.Version = version
+		w := newWorld(running, 2, nil)
+		w.ask(&w.items, running.request(0, 0, transaction{root: 0}))
+		require.NoError(t, w.deliver(running.machine(), 0)) // locks e0, and calls function 1 at e1
+		return running, w
+	}
+	// The new source declares the last two methods in the other order.
+	rebuilt := newModel(2, nil, []method{m(0, put('a'), call_(2)), m(1, put('x')), m(1, put('b'))})
+	rebuilt.prog.Hash = "other"
+
+	_, w := begin(2)
+	require.ErrorIs(t, w.deliver(rebuilt.machine(), 0), ErrNewer)
+
+	running, w := begin(1)
+	drain(t, w, rebuilt.machine(), nil)
+	require.Equal(t, "e0=0a e1=0x", w.values(running), "both sources give e1=0b")
+}
+
 // The turn exceeds a limit at another address, and the newer program lacks the function of the
 // process.
 func TestAStoppedTurnReachesANewerVersion(t *testing.T) {

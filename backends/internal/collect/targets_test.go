@@ -266,7 +266,7 @@ func TestServers(t *testing.T) {
 			require.NotEqual(t, want, serve(t, exe, "local", fault, "--virtual-clock").play(all))
 		})
 	}
-	for name, test := range map[string]func(*testing.T, string){"workflows": finishedWorkflows, "back": goingBack, "withheld": withheld} {
+	for name, test := range map[string]func(*testing.T, string){"workflows": finishedWorkflows, "back": goingBack, "withheld": withheld, "repaired": repaired} {
 		t.Run(name, func(t *testing.T) { test(t, exe) })
 	}
 }
@@ -335,4 +335,25 @@ func withheld(t *testing.T, exe string) {
 	swap(intact)
 	require.Equal(t, 1, s.metric("records_deleted_total"))
 	require.Equal(t, `"1 true"`, s.box("a", "Look"))
+}
+
+// repaired restores an earlier state of an entity, as `sfc repair --from` does. The server has
+// meanwhile deleted the record of the state's signal, so the signal's values and its close are lost.
+func repaired(t *testing.T, exe string) {
+	s := serve(t, exe, "native", "usual", "--virtual-clock")
+	s.call("NewBox", "a")
+	s.box("a", "Make")
+	require.NoError(t, s.Terminate())
+	earlier, err := storage.ReadState(s.data, "Box/a")
+	require.NoError(t, err)
+
+	require.NoError(t, s.Restart(t.Context()))
+	require.Equal(t, `"1 true"`, s.box("a", "Look"))
+	s.box("a", "Delete")
+	s.isEmptied(1)
+	require.NoError(t, s.Terminate())
+
+	require.NoError(t, storage.WriteState(s.data, "Box/a", earlier))
+	require.NoError(t, s.Restart(t.Context()))
+	require.Equal(t, `"open"`, s.box("a", "Look"))
 }
