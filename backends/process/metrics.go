@@ -60,7 +60,7 @@ type Metrics struct {
 // NewMetrics returns the metrics of a store. count counts its processes. If it fails, the gauges are left out.
 func NewMetrics(count func(now time.Time) (Counts, error), clock func() time.Time, packages []execution.Outside) *Metrics {
 	m := &Metrics{count: count, clock: clock, attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "sfc_outside_attempts_total", Help: "Attempts of outside calls, by the labels package and outcome: ok, error (a final one), unknown (repeated) or failed.",
+		Name: "sfc_outside_attempts_total", Help: "Attempts of outside calls, by the labels package and outcome. The outcome is ok, error (the function has returned a final error), unknown (the attempt has no outcome, so the call may be repeated) or failed (an argument or result cannot be passed, so the process fails).",
 	}, []string{"package", "outcome"})}
 	m.states = prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "sfc_processes", Help: "Processes, by the label state: waiting (for a time or a signal), due (for a step, or for the outcome of an outside call) or failed.",

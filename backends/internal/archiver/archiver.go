@@ -218,7 +218,7 @@ func (a *Archiver) Lag() (lag, age time.Duration) {
 func (a *Archiver) register(with promauto.Factory) {
 	value := func(n *atomic.Int64) func() float64 { return func() float64 { return float64(n.Load()) } }
 	with.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "sfc_archive_lag_seconds", Help: "Time for which the oldest commit that the archive cannot restore has waited; 0 if there is none, and on a standby whose leader archives.",
+		Name: "sfc_archive_lag_seconds", Help: "Age of the oldest commit that cannot yet be restored from the archive. It is 0 if the archive has every commit, and on a standby whose leader writes the archive.",
 	}, func() float64 {
 		lag, _ := a.Lag()
 		return lag.Seconds()
@@ -244,7 +244,7 @@ func (a *Archiver) register(with promauto.Factory) {
 		Name: "sfc_archive_findings", Help: "Differences between the folder and the archive that no operator has accepted; 0 on a standby.",
 	}, ofWriter(&a.findings))
 	with.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "sfc_archive_earliest_timestamp_seconds", Help: "Earliest time that the archive could restore at its last listing; 0 if there is none, and on a standby.",
+		Name: "sfc_archive_earliest_timestamp_seconds", Help: "Earliest time that could be restored when the server last listed the archive. It is 0 if no time can be restored, and on a standby.",
 	}, ofWriter(&a.earliest))
 	with.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "sfc_archive_pruning_failed", Help: "1 if the last attempt to delete expired objects has failed, and 0 if not.",

@@ -102,10 +102,10 @@ var (
 	Advertise        = declare("advertise", optional(address("http://a:8484")), "", "`URL` at which the other servers reach this one; by default the address on which it listens").flagOnly()
 	PeerCA           = declare("peer-ca", text, "", "PEM `file` with the CA certificates of the other servers, if the system does not trust them")
 	LogDeployment    = declare("deployment", deployment, "", "`name` that sets this deployment's topics apart from others of the same program")
-	KafkaRequests    = declare("kafka-requests", boolean, "false", "run the requests of a topic, and publish their responses; if not set, as under the previous leader")
-	KafkaChanges     = declare("kafka-changes", boolean, "false", "publish each committed state to a topic; if not set, as under the previous leader")
+	KafkaRequests    = declare("kafka-requests", boolean, "false", "run the requests that producers write to a topic, and publish the responses; if the option is not set, a new leader keeps the previous leader's setting")
+	KafkaChanges     = declare("kafka-changes", boolean, "false", "publish each committed state to a topic; if the option is not set, a new leader keeps the previous leader's setting")
 	BridgePartitions = declare(Partitions.Name, Partitions.parse, Partitions.Preset, "`number` of partitions of new topics for requests, responses and changes")
-	SnapshotAfter    = declare("snapshot-after", mebibytes, "1024", "growth of the log after which the leader writes a snapshot, in `MiB`; at least the size of the last snapshot")
+	SnapshotAfter    = declare("snapshot-after", mebibytes, "1024", "`MiB` by which the log must grow before the leader writes a snapshot; if the last snapshot is larger, the log must grow by the size of that snapshot")
 
 	Replication = slices.Concat(Set{Replicate.Option, LogKafka.Option, Advertise.Option, PeerCA.Option, LogDeployment.Option, SnapshotAfter.Option, KafkaRequests.Option, KafkaChanges.Option, BridgePartitions.Option}, KafkaClient)
 
@@ -125,7 +125,7 @@ var (
 	Workers      = declare("workers", number(64, ""), "1", "`number` of Flink task managers to start, and to write to compose.yaml; makes spawn the default engine")
 	Brokers      = declare("brokers", number(9, ""), "1", "`number` of Kafka brokers to start, and to write to compose.yaml; makes spawn the default engine")
 	Flink        = declare("flink", optional(address("http://jobmanager:8081")), "", "`URL` of the remote engine's job manager; the server then starts the Flink job, and keeps it running")
-	Parallelism  = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks; if not set, the number of workers with spawn, and unchanged with remote")
+	Parallelism  = declare("parallelism", number(math.MaxInt16, ""), "1", "`number` of Flink tasks; if the option is not set, the engine spawn runs one task for each worker, and the engine remote keeps the job's current number")
 	StartTimeout = declare("start-timeout", duration(1, "10m"), "5m", "`time` within which a new Flink job or a spawned broker must answer")
 
 	Cluster = Set{Workers.Option, Brokers.Option, Flink.Option, Parallelism.Option, StartTimeout.Option}
@@ -141,7 +141,7 @@ var (
 	FunctionsURL   = declare("functions-url", address(DefaultFunctionsURL), DefaultFunctionsURL, "`URL` of the function servers, for module.yaml")
 	Interval       = declare("interval", duration(0, "200ms"), "5ms", "`time` between checkpoints, which release the responses; raised to 50ms on Flink")
 
-	TransactionTimeout = declare("transaction-timeout", duration(time.Second, "24h"), "15m", "`time` for which Flink may be down before Kafka drops the output of its last checkpoint; at most the brokers' transaction.max.timeout.ms; with spawn, a week if not set")
+	TransactionTimeout = declare("transaction-timeout", duration(time.Second, "24h"), "15m", "`time` for which Flink may be down before Kafka drops the output of its last checkpoint; it must not exceed the brokers' transaction.max.timeout.ms; with the engine spawn, the default is a week")
 
 	StateFun = slices.Concat(
 		Set{StateFunEngine.Option, StateFunRole.Option, Interval.Option, Functions.Option, FunctionsURL.Option, StateFunKafka.Option, TransactionTimeout.Option}, Cluster, Kafka, Set{StateFunChaos.Option})
@@ -150,7 +150,7 @@ var (
 // Options of the target beam.
 var (
 	Runner     = declare("runner", word("prism", "flink"), "prism", "Beam `runner`: prism (built in) or flink, which is the default with the engine spawn and with the option flink")
-	BeamEngine = declare("engine", optional(alias(word(Embedded, Spawn, Remote), map[string]string{"local": "local"})), "", "`engine` to use: embedded (in-memory broker; the default), spawn (Kafka and Flink as child processes), remote (the default with the option kafka), or local (like spawn, but with prism as the default runner)")
+	BeamEngine = declare("engine", optional(alias(word(Embedded, Spawn, Remote), map[string]string{"local": "local"})), "", "`engine` to use: embedded (a broker in memory), spawn (Kafka and Flink as child processes), remote (your cluster) or local (Kafka as a child process, with prism as the default runner); the default is embedded, unless the option kafka selects remote, or the option workers or brokers selects spawn")
 	BeamRole   = declare("role", word("all", "gateway"), "all", "`role` of this server: all, or gateway for an additional gateway").flagOnly()
 	BeamKafka  = declare("kafka", text, "", "comma-separated `brokers` of the remote engine, as host:port")
 	JobServer  = declare("job-server", text, "", "`host:port` of Beam's job server, for your own Flink cluster")

@@ -31,7 +31,7 @@ var (
 	Changes           = declare("changes", boolean, "true", "publish each committed state to a topic; ignored with the in-memory broker")
 	Feed              = declare("feed", boolean, "true", "keep a feed of transactions and a mirror, which queries, backups and processes need")
 	Turns             = declare("turns", number(1<<16, ""), "1024", "greatest `number` of turns of processes that a leader has in flight; more turns delay the requests to an entity that all of them call")
-	MirrorShards      = declare("mirror-shards", optional(number(MaxShards, "")), "", "`number` of shards into which a new deployment divides its mirror; without it, one, or as many as the deployment has")
+	MirrorShards      = declare("mirror-shards", optional(number(MaxShards, "")), "", "`number` of shards into which a new deployment divides its mirror; if the option is not set, a new deployment has one shard, and an existing deployment keeps its number")
 	MirrorShard       = declare("mirror-shard", shards, "all", "`shards` of the mirror that this server stores: numbers from 0 with commas between them, all or none")
 
 	KafkaClient = Set{

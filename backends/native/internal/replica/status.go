@@ -105,7 +105,7 @@ func (n *node) register(r prometheus.Registerer) {
 		}
 		return sum
 	})
-	gauge("sfc_replica_snapshot_timestamp_seconds", "When the newest snapshot was written, or else when the log began. 0 on a leader that finds it lost.", func() int64 {
+	gauge("sfc_replica_snapshot_timestamp_seconds", "Time at which the newest snapshot was written, or at which the log began if there is no snapshot. It is 0 on a leader that has found the snapshot lost.", func() int64 {
 		if n.isSnapshotLost() {
 			return 0
 		}
