@@ -3,21 +3,31 @@
 package clustertest
 
 import (
-	"fmt"
+	"archive/zip"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"mime/multipart"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/statefun/module"
 	"github.com/stateful-entities/sfc/conformance"
+	"github.com/stateful-entities/sfc/internal/deploy/engines"
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 	"github.com/stateful-entities/sfc/internal/http/api"
 )
 
+// TestLossesOnFlink causes one event after another on the same cluster.
 func TestLossesOnFlink(t *testing.T) {
 	shared := deploy(t, "statefun", 1)
 	require.NoError(t, shared.rescale(1)) // This frees a slot for another job.
@@ -38,6 +48,8 @@ func TestLossesOnFlink(t *testing.T) {
 	run("expired requests", testExpiredRequests)
 	run("earlier checkpoint", testEarlierCheckpoint)
 	run("lost records", testLostRecords)
+	run("second job", testSecondJob)
+	run("write while going back", testWriteWhileGoingBack) // It leaves its job running.
 }
 
 // testExpiredRequests restores a savepoint after Kafka has deleted a later request.
@@ -102,6 +114,101 @@ func testLostRecords(t *testing.T, d *deployment, _ module.Module) {
 	d.rebuildMirror()
 }
 
+// testSecondJob submits a second job through Flink's REST API. Its egress has another name. With
+// the same name, the jobs fence each other's producers, and a race decides which job answers.
+func testSecondJob(t *testing.T, d *deployment, names module.Module) {
+	const id = "00000000000000000000000000000002"
+	d.call(conformance.To("Open", "dan", 100).With("open-dan"))
+
+	var form bytes.Buffer
+	parts := multipart.NewWriter(&form)
+	upload, err := parts.CreateFormFile("jarfile", "second.jar")
+	require.NoError(t, err)
+	jar := zip.NewWriter(upload)
+	names.Epoch = 99 // The epoch is part of the name of the egress.
+	yaml := &fstest.MapFile{Data: []byte(names.YAML(d.balancer+"/", d.cluster.Kafka))}
+	require.NoError(t, jar.AddFS(fstest.MapFS{"second.yaml": yaml}))
+	require.NoError(t, jar.Close())
+	require.NoError(t, parts.Close())
+	var uploaded struct{ Filename string }
+	response := d.askFlink("POST", "/jars/upload", parts.FormDataContentType(), form.String())
+	require.NoError(t, json.Unmarshal(response, &uploaded))
+	d.askFlink("POST", "/jars/"+filepath.Base(uploaded.Filename)+"/run", "application/json", `{
+		"jobId": "`+id+`", "parallelism": 1,
+		"entryClass": "org.apache.flink.statefun.flink.core.StatefulFunctionsJob",
+		"programArgsList": ["--statefun.remote.module-name", "classpath:second.yaml"]}`)
+	require.NoError(t, d.await(d.cluster.Flink, "/overview", `"jobs-running":2`))
+
+	brokers := d.brokers()
+	for try, responses := 0, 0; responses < 2; try++ {
+		require.Less(t, try, 60, "the second job has not answered")
+		time.Sleep(time.Second)
+		responses = 0
+		require.NoError(t, brokers.Each(names.Answers(), func(r kafka.Record) error {
+			responses += bytes.Count(r.Value, []byte(`"open-dan"`))
+			return nil
+		}))
+	}
+
+	d.askFlink("PATCH", "/jobs/"+id+"?mode=cancel", "application/json", "")
+	require.NoError(t, d.await(d.cluster.Flink, "/jobs/"+id+"/status", "CANCELED"))
+	require.Equal(t, "105", d.call(conformance.On("Account", "dan", "Deposit", 5).With("five")))
+	require.Contains(t, d.mirrored("dan"), "the mirror has a gap")
+	d.rebuildMirror()
+}
+
+// testWriteWhileGoingBack writes to a new field after the earlier version has checked the states.
+func testWriteWhileGoingBack(t *testing.T, d *deployment, _ module.Module) {
+	b := newBuilder(t)
+	newer := b.compile("statefun", b.crm(2), ".")
+	b.flags = []string{"--rollback"}
+	older := b.compile("statefun", b.crm(1), ".")
+	addresses, err := engines.FreePorts(1)
+	require.NoError(t, err)
+	start := func(exe string, args ...string) *node {
+		return startNode(t, exe, append(args, "--engine=remote", "--kafka="+d.cluster.Kafka)...)
+	}
+	asFunctions := []string{"--role=functions", "--functions=" + addresses[0]}
+	asGateway := []string{"--role=gateway", "--data", t.TempDir()}
+	functions := start(newer, asFunctions...)
+	manager := start(newer, "--role=gateway", "--parallelism=1",
+		"--flink="+d.cluster.Flink, "--functions-url=http://"+addresses[0]+"/")
+	gateway := start(newer, asGateway...)
+	gateway.call("NewCustomer", "eve", "Eve", 1, 0)
+	require.Equal(t, []string{"eve"}, gateway.keys(`Tier == ""`))
+
+	require.NoError(t, gateway.Stop())
+	gateway = start(older, asGateway...) // The check passes, because no state has a tier yet.
+	manager.call("Customer/eve/SetTier", "gold")
+	require.Equal(t, []string{"eve"}, manager.keys(`Tier == "gold"`))
+	require.NoError(t, functions.Stop())
+	functions = start(older, asFunctions...)
+	gateway.call("Customer/eve/Add")
+	require.Equal(t, []string{"eve"}, gateway.keys("Added == 1"), "the mirror reports no gap")
+
+	// Only the newer version can show whether Flink still has the tier.
+	require.NoError(t, functions.Stop())
+	start(newer, asFunctions...)
+	var got map[string]any
+	manager.state("Customer", "eve", &got)
+	require.EqualValues(t, 1, got["Added"])
+	require.Equal(t, "", got["Tier"], "the tier is lost")
+}
+
+// askFlink sends a request to Flink's REST API, and returns the body of the response.
+func (d *deployment) askFlink(method, path, contentType, body string) []byte {
+	url := d.cluster.Flink + path
+	r, err := http.NewRequestWithContext(d.t.Context(), method, url, strings.NewReader(body))
+	require.NoError(d.t, err)
+	r.Header.Set("Content-Type", contentType)
+	response, err := http.DefaultClient.Do(r)
+	require.NoError(d.t, err)
+	text, err := io.ReadAll(response.Body)
+	require.NoError(d.t, errors.Join(err, response.Body.Close()))
+	require.Less(d.t, response.StatusCode, 300, "%s", text)
+	return text
+}
+
 // copyFolder copies a folder of the cluster while the nodes that write it are down. goBack kills
 // the nodes once more, and puts the copy back.
 func (d *deployment) copyFolder(name string, nodes ...string) (goBack func()) {
@@ -142,7 +249,6 @@ func (d *deployment) mirrored(owner string) string {
 	found, err := d.gateway.Session().Query(d.t.Context(), conformance.Selection{Type: "Account"})
 	require.NoError(d.t, err)
 	if found.Code != "" {
-		d.t.Log(found.Detail)
 		return found.Detail
 	}
 	for _, e := range found.Select[0].Entities {
@@ -150,7 +256,7 @@ func (d *deployment) mirrored(owner string) string {
 			return string(e.State)
 		}
 	}
-	return fmt.Sprint("no account of ", owner)
+	return "no account of " + owner
 }
 
 // rebuildMirror runs `sfc cluster mirror`, and checks that queries then agree with the engine.
