@@ -83,6 +83,10 @@ func testEarlierCheckpoint(t *testing.T, d *deployment, _ module.Module) {
 	require.Equal(t, "100", d.balanceOf("bob"))
 	require.Equal(t, "105", d.call(conformance.On("Account", "bob", "Deposit", 5)))
 	require.JSONEq(t, `{"owner":"bob","balance":105,"moves":1}`, d.mirrored("bob"))
+	// This operation changes nothing, but waits until the server has finished starting the job. If
+	// Flink fails before then, the server submits no new job until its start-timeout has passed.
+	_, _, err := d.operate(api.Operation{Name: "upgrade"})
+	require.NoError(t, err)
 
 	goBack()
 	require.Equal(t, "105", d.balanceOf("bob"), "the job has run the deposit again")
