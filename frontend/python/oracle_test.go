@@ -72,8 +72,9 @@ func TestRandomProgramsEqualCPython(t *testing.T) {
 			t.Parallel()
 			programs := judge(t, "--random", t.TempDir(), strconv.Itoa(batch*size), strconv.Itoa(size))
 			programs = slices.DeleteFunc(programs, func(p *judged) bool {
+				// SF1406 warns that copies are not all checked, so the program may observe a copy.
 				for _, d := range p.Refusals {
-					assert.Contains(t, []string{"SF1401", "SF1402"}, d.Code, "%v\n%s", d, source(t, p))
+					assert.Contains(t, []string{"SF1401", "SF1402", "SF1406"}, d.Code, "%v\n%s", d, source(t, p))
 				}
 				return len(p.Refusals) > 0
 			})

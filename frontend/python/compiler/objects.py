@@ -104,6 +104,22 @@ def data_fields(body: Body, v: Value) -> list[Value]:
     return [load(body, v, name) for name in v.type.of.data_fields]
 
 
+def identity_matters(t: Type) -> bool:
+    """Reports whether `x == x` can depend on CPython's rule that a dataclass equals itself.
+
+    Without that rule, a NaN in x would differ from itself, and the comparison of an x that contains
+    itself would not end. Other dataclasses are compared by their fields alone, so that a program
+    may compare one with its copy from another entity.
+    """
+    return any(part.kind == "float" or _is_recursive(part) for part in reachable(t))
+
+
+def _is_recursive(t: Type) -> bool:
+    if t.kind != "object":
+        return False
+    return any(part.cls is t.cls for slot in t.of.fields.values() for part in reachable(slot.type))
+
+
 def has_post_init(t: Type) -> bool:
     """Reports whether values of a type may contain a dataclass with `__post_init__`."""
     return any(part.kind == "object" and "__post_init__" in part.of.methods for part in reachable(t))

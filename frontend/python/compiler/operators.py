@@ -126,7 +126,8 @@ def _equal(body: Body, a: Value, b: Value, *, identity: bool) -> Value:
     if kind == b.type.kind and kind in CONTAINERS:
         return prelude_calls.call(body, "equal", a, b)
     if same(a.type, b.type) and kind == "object" and a.type.of.options.get("eq"):
-        return prelude_calls.call(body, "equal_objects", a, b)
+        name = "equal_objects" if objects.identity_matters(a.type) else "equal_fields"
+        return prelude_calls.call(body, name, a, b)
     if same(a.type, b.type) and kind in (*SCALARS, "object"):
         return body.b.value({"eq": [a.expr, b.expr]})
     raise Refusal(

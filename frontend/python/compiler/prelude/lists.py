@@ -282,6 +282,10 @@ def equal_objects[T](a: T, b: T) -> bool:
     return a is b or fields_equal(a, b)
 
 
+def equal_fields[T](a: T, b: T) -> bool:
+    return fields_equal(a, b)
+
+
 def object_repr[T](x: T) -> str:
     return fields_text(x)
 
