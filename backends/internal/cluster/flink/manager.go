@@ -414,12 +414,16 @@ func (m *Manager) probe(ctx context.Context, own bool, limit time.Duration) erro
 // await waits until the application's job answers requests. If own is set, this version must answer them.
 func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
 	var job Job
-	for said := ""; ; {
+	for said, wasListed := "", false; ; {
 		var err error
 		job, err = m.job(ctx)
-		if job.ended() {
+		// A job manager without high availability forgets its jobs when it restarts. Waiting for
+		// such a job would only delay its replacement.
+		isForgotten := wasListed && errors.Is(err, errNoJob)
+		if job.ended() || isForgotten {
 			return err
 		}
+		wasListed = wasListed || job.ID != ""
 		if err == nil && job.running() {
 			m.see(job)
 			if err = m.probe(ctx, own, 10*time.Second); err == nil {
@@ -444,6 +448,9 @@ func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
 	for m.orphans.open = nil; ; {
 		if err := m.repair(ctx, job, say); err != nil || len(m.orphans.open) == 0 || pause(ctx) != nil {
 			break
+		}
+		if now, err := m.job(ctx); err != nil || now.ID != job.ID {
+			break // Only a running job shows which transactions are orphans. Supervise continues.
 		}
 	}
 	say("job " + job.ID + " answers requests")

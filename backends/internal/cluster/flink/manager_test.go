@@ -33,7 +33,8 @@ type model struct {
 	ran   bool // the application has answered a request
 	other bool // a job on another cluster answers
 
-	unlisted []string // ids of jobs that have ended long ago
+	unlisted      []string // ids of jobs that have ended long ago
+	onCheckpoints func()   // if not nil, called for each request for a job's checkpoints
 }
 
 type modelJob struct {
@@ -71,6 +72,9 @@ func newModel(t *testing.T) *model {
 		return object{"state": j.State, "vertices": []object{{"parallelism": j.Submission.Parallelism}}}
 	})
 	handle("GET /jobs/{id}/checkpoints", func(j *modelJob) any {
+		if c.onCheckpoints != nil {
+			c.onCheckpoints()
+		}
 		return object{"history": j.history, "latest": object{"completed": object{"external_path": c.checkpoint(j)}}, "counts": object{"completed": j.completed, "restored": j.restored}}
 	})
 	handle("GET /jobs/{id}/exceptions", func(j *modelJob) any {
@@ -172,6 +176,44 @@ func TestJobsContinueFromTheLatestCheckpoint(t *testing.T) {
 	require.NoError(t, next.tend(ctx, true, quiet))
 	require.Empty(t, c.live(), "a job that the operator has canceled stays so")
 	require.ErrorContains(t, next.Diagnose(ctx, nil), "`sfc cluster upgrade` starts it again")
+}
+
+func TestAForgottenJobIsNotAwaited(t *testing.T) {
+	for name, answers := range map[string]bool{"before it answers": false, "while transactions are open": true} {
+		t.Run(name, func(t *testing.T) {
+			c := newModel(t)
+			m := c.manager("1")
+			require.NoError(t, m.Upgrade(t.Context(), quiet))
+			first := c.only(t)
+			restart := func() {
+				c.mu.Lock()
+				defer c.mu.Unlock()
+				c.jobs = nil
+			}
+			probe := m.Probe
+			m.Probe = func(context.Context, bool) error {
+				if answers {
+					// The manager asks for the checkpoints when it looks for open transactions.
+					c.onCheckpoints = func() {
+						m.orphans.open = make([]kafka.Transaction, 1)
+						c.jobs = nil
+					}
+					return nil
+				}
+				restart()
+				return errors.New("no response")
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			err := m.await(ctx, true, quiet)
+			require.NoError(t, ctx.Err())
+			require.Equal(t, answers, err == nil, err)
+
+			m.Probe, c.onCheckpoints = probe, nil
+			require.NoError(t, m.tend(ctx, true, quiet))
+			require.NotEqual(t, first.ID, c.only(t).ID)
+		})
+	}
 }
 
 func TestNoSecondJob(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 	"github.com/stateful-entities/sfc/internal/deploy/kafka"
 )
 
+var errNoJob = errors.New("the Flink cluster has no job of the application")
+
 // job returns the application's job. If all jobs have ended, it returns the newest one and an error.
 func (m *Manager) job(ctx context.Context) (Job, error) {
 	jobs, err := m.Flink.jobs(ctx, m.Name)
@@ -28,7 +30,7 @@ func (m *Manager) job(ctx context.Context) (Job, error) {
 				return Job{}, err
 			}
 		}
-		return Job{}, errors.New("the Flink cluster has no job of the application")
+		return Job{}, errNoJob
 	case jobs[0].State == "FAILED":
 		trace, _ := m.Flink.failure(ctx, jobs[0].ID) // the state is known without it
 		return jobs[0], fmt.Errorf("job %s has failed: %s", jobs[0].ID, cmp.Or(rootCause(trace), "see the job manager's log"))
