@@ -18,6 +18,7 @@ import (
 	"testing/fstest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/stateful-entities/sfc/backends/statefun/module"
@@ -48,6 +49,7 @@ func TestLossesOnFlink(t *testing.T) {
 	run("expired requests", testExpiredRequests)
 	run("earlier checkpoint", testEarlierCheckpoint)
 	run("lost records", testLostRecords)
+	run("lost records with deletion", testLostRecordsWithDeletion)
 	run("second job", testSecondJob)
 	run("write while going back", testWriteWhileGoingBack) // It leaves its job running.
 }
@@ -83,10 +85,6 @@ func testEarlierCheckpoint(t *testing.T, d *deployment, _ module.Module) {
 	require.Equal(t, "100", d.balanceOf("bob"))
 	require.Equal(t, "105", d.call(conformance.On("Account", "bob", "Deposit", 5)))
 	require.JSONEq(t, `{"owner":"bob","balance":105,"moves":1}`, d.mirrored("bob"))
-	// This operation changes nothing, but waits until the server has finished starting the job. If
-	// Flink fails before then, the server submits no new job until its start-timeout has passed.
-	_, _, err := d.operate(api.Operation{Name: "upgrade"})
-	require.NoError(t, err)
 
 	goBack()
 	require.Equal(t, "105", d.balanceOf("bob"), "the job has run the deposit again")
@@ -115,6 +113,32 @@ func testLostRecords(t *testing.T, d *deployment, _ module.Module) {
 	require.Equal(t, "422", d.balanceOf("cat"), "only the kept deposit without an id has run twice")
 	require.NoError(t, d.ready())
 	require.Contains(t, d.mirrored("cat"), "the mirror has a gap")
+	d.rebuildMirror()
+}
+
+// testLostRecordsWithDeletion is like testLostRecords, but deletes the remaining requests before
+// the workers start again. The job then has nothing to run twice.
+func testLostRecordsWithDeletion(t *testing.T, d *deployment, names module.Module) {
+	d.call(conformance.To("Open", "fay", 100).With("open-fay"))
+	require.Equal(t, "101", d.call(conformance.On("Account", "fay", "Deposit", 1)))
+	goBack := d.copyFolder("kafka/data", "kafka-1")
+	require.Equal(t, "401", d.call(conformance.On("Account", "fay", "Deposit", 300)))
+
+	startFirst, startSecond := d.kill("taskmanager-1"), d.kill("taskmanager-2")
+	goBack()
+	topic, partition := names.Ingress("Account"), kafka.PartitionOf("fay", 4)
+	require.EventuallyWithT(t, func(c *assert.CollectT) { // The broker is still starting.
+		brokers, err := kafka.Connect(strings.Split(d.cluster.Kafka, ","), kafka.Security{})
+		require.NoError(c, err)
+		defer func() { assert.NoError(c, brokers.Close()) }()
+		end, err := brokers.End(topic, partition)
+		require.NoError(c, err)
+		require.NoError(c, brokers.Delete(topic, partition, end))
+	}, 3*time.Minute, time.Second)
+	startFirst()
+	startSecond()
+	require.NoError(t, d.ready())
+	require.Equal(t, "401", d.balanceOf("fay"))
 	d.rebuildMirror()
 }
 
