@@ -244,9 +244,14 @@ func observeAll(t *testing.T, name string, f reflect.Value) (seen map[observatio
 	seen = map[observation]bool{}
 	random, succeeded := sample.Rand(t, 2), strings.HasPrefix(name, "log.Panic")
 	plain := !slices.ContainsFunc(slices.Collect(f.Type().Ins()), func(t reflect.Type) bool { return t.Kind() > reflect.Complex128 && t.Kind() != reflect.String })
+	least := callsOfEach
+	if name == "text/template.Template.Option" {
+		// No other method shows the type's hidden memory, and only one sample in 200 is a valid option.
+		least *= 20
+	}
 	for i := range 20 * callsOfEach {
 		// Some writes are rare: fmt.Fscanf writes only if its input, format and operand agree.
-		calledEnough := plain || i >= callsOfEach
+		calledEnough := plain || i >= least
 		if calledEnough && succeeded && len(unseenWrites(t, name, f, seen)) == 0 {
 			break
 		}
