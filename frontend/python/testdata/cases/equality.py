@@ -19,7 +19,7 @@ class Reading:
 
 @dataclass
 class Ring:
-    next: "Ring | None" = None
+    next: Ring | None = None
 
 
 @entity
@@ -37,17 +37,18 @@ class Cart:
     def has(self, line: Line) -> bool:
         return line in self.lines
 
-    def compare(self, other: "Cart"):
+    def compare(self, other: Cart):
         line = other.first()
         return line == other.first(), line != self.first(), other.has(line), other.has(Line(3))
 
 
 def with_nan(x: float):
     a, b = Reading([math.inf - math.inf, x]), Reading([math.inf - math.inf, x])
-    return a == a, a == b
+    same = a
+    return a == same, a == b
 
 
 def with_cycle():
     ring = Ring()
     ring.next = ring
-    return ring == ring, ring == Ring()
+    return ring == ring.next, ring == Ring()
