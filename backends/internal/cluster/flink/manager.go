@@ -306,7 +306,9 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	case err != nil && s.From != "" && s.Claim && strings.HasSuffix(err.Error(), "java.io.EOFException"):
 		err = m.lost(ctx, fmt.Sprintf("the newest checkpoint %q is truncated", s.From))
 	}
-	if err != nil && ctx.Err() == nil && len(live) > 0 && (c.restore || parallelism != before) {
+	// A job that Flink has forgotten is not at fault, and may have the newest checkpoint already.
+	hasFailed := err != nil && ctx.Err() == nil && !errors.Is(err, errNoJob)
+	if hasFailed && len(live) > 0 && (c.restore || parallelism != before) {
 		say("going back to the previous job, because " + err.Error())
 		if again := m.replace(ctx, change{parallelism: before}, say); again != nil {
 			return errors.Join(err, again)
@@ -423,9 +425,11 @@ func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
 		if job.ended() || isForgotten {
 			return err
 		}
-		wasListed = wasListed || job.ID != ""
+		if job.ID != "" {
+			wasListed = true
+			m.see(job) // Supervise replaces only a job that it has seen.
+		}
 		if err == nil && job.running() {
-			m.see(job)
 			if err = m.probe(ctx, own, 10*time.Second); err == nil {
 				break
 			}

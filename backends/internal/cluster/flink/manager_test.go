@@ -216,6 +216,26 @@ func TestAForgottenJobIsNotAwaited(t *testing.T) {
 	}
 }
 
+func TestAJobIsForgottenWhileItStarts(t *testing.T) {
+	c, ctx := newModel(t), t.Context()
+	require.NoError(t, c.manager("1").Upgrade(ctx, quiet))
+	m := c.manager("1")
+	m.Submit = func(ctx context.Context, s Submission) error {
+		err := c.submit(ctx, s)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.jobs[1].Tasks.Running = 0
+		c.onCheckpoints = func() { c.jobs = nil }
+		return err
+	}
+	require.ErrorIs(t, m.Rescale(ctx, 2, quiet), errNoJob)
+	require.Empty(t, c.live())
+
+	m.Submit, c.onCheckpoints = c.submit, nil
+	require.NoError(t, m.tend(ctx, true, quiet))
+	require.Equal(t, 2, c.only(t).Parallelism)
+}
+
 func TestNoSecondJob(t *testing.T) {
 	c := newModel(t)
 	var servers sync.WaitGroup
