@@ -74,7 +74,7 @@ var (
 		"for i′ := range upTo(2) {\nfunc() {\n…x′ += i′\n}()\n}",
 		"for i′, v′ := range map[int]int{§: x′} {\n…x′ += i′ + v′\n}",
 		"{\nf′, g′ := stepOf@(§).do@, slow@{x′}.size@\n…y′ = f′(j, l)\nx′ += g′()\n}",
-		"{\ntype pair struct{ a, b§ int }\nv′ := []any{pair{x′, §}, struct{ c§ *int }{p′}}\n…x′ += v′[0].(pair).a + *v′[1].(struct{ c§ *int }).c§\n}",
+		"{\ntype pair struct{ a, b@ int }\nv′ := []any{pair{x′, §}, struct{ c§ *int }{p′}}\n…x′ += v′[0].(pair).a + *v′[1].(struct{ c§ *int }).c§\n}",
 		"{\nv′ := [2]int{x′, §}\nw′ := v′\nv′[§%2]++\n…x′ += v′[0] - 2*w′[§%2]\n}",
 		"{\nv′ := fmt.Errorf(`§: %w`, errLate)\n…if errors.Is(v′, errLate) {\nx′ += len(v′.Error())\n}\n}",
 		"{\nc′, f′ := context.WithTimeout(context.Background(), §*time.Second)\n…<-c′.Done()\nf′()\n}",
