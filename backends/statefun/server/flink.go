@@ -98,7 +98,7 @@ func (a *app) yaml(epoch int, brokers string) string {
 
 // jobVersion identifies what only a new job can change. That includes the horizon: a task keeps the first expiry that it gets for a state.
 func (a *app) jobVersion() string {
-	return gatewaykafka.Fingerprint(a.yaml(0, a.settings.Brokers), a.settings.Horizon)
+	return gatewaykafka.Fingerprint(a.yaml(0, a.settings.Brokers), a.settings.Horizon, jarRevision)
 }
 
 // ingress returns the topics of requests.

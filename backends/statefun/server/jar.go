@@ -10,10 +10,11 @@ import (
 	"io/fs"
 )
 
-// classes are compiled from job/SfcJob.java, so that programs need no Java compiler. After a change, run this command in the folder job, with
-// the libraries that `sfc engines fetch` has downloaded:
+// classes are compiled from the Java files in the folder job, so that programs need no Java
+// compiler. After a change, run this command in that folder, with the libraries that
+// `sfc engines fetch` has downloaded:
 //
-//	javac --release 8 -g:none -cp "LIBRARIES/statefun/*" SfcJob.java
+//	javac --release 8 -g:none -cp "LIBRARIES/statefun/*" *.java
 //
 //go:embed job/*.class
 var classes embed.FS
@@ -22,6 +23,10 @@ const (
 	mainClass  = "SfcJob"
 	moduleFile = "sfc-module.yaml" // differs from StateFun's default, since the cluster may have such a file
 )
+
+// jarRevision is part of the job's version. Raise it after a change of the classes that running
+// jobs need too, so that managing servers replace those jobs.
+const jarRevision = 1
 
 // jarOf returns a jar file with the main class and a module. StateFun's own classes are on the cluster's class path.
 func jarOf(yaml string) ([]byte, error) {

@@ -95,7 +95,7 @@ func testEarlierCheckpoint(t *testing.T, d *deployment, _ module.Module) {
 
 // testLostRecords puts an earlier copy of the broker's data back. The workers fail with the broker,
 // so the job continues from a checkpoint whose offset is beyond the end of the account's partition.
-// It then reads that partition from the start, which breaks the guarantee of exactly once.
+// Kafka's client then reads that partition from the start.
 func testLostRecords(t *testing.T, d *deployment, _ module.Module) {
 	d.call(conformance.To("Open", "cat", 100).With("open-cat"))
 	require.Equal(t, "101", d.call(conformance.On("Account", "cat", "Deposit", 1)))
@@ -105,19 +105,24 @@ func testLostRecords(t *testing.T, d *deployment, _ module.Module) {
 	require.Equal(t, "421", d.call(conformance.On("Account", "cat", "Deposit", 300)))
 
 	goBack()
-	// A request with an id goes to another topic, so it does not move the end of the partition.
-	read := conformance.On("Account", "cat", "Balance").With("read-cat")
-	for try := 0; d.call(read) == "421"; try++ {
-		require.Less(t, try, 100, "the job has not read the partition again")
-	}
-	require.Equal(t, "422", d.balanceOf("cat"), "only the kept deposit without an id has run twice")
+	// A request with an id goes to another topic. Its response shows that the tasks have started.
+	d.call(conformance.On("Account", "cat", "Balance").With("read-cat"))
+	// The next two requests get the offsets of the lost ones, and follow the kept deposit of 1.
+	require.Equal(t, "4421", d.call(conformance.On("Account", "cat", "Deposit", 4000)))
+	require.Equal(t, "4421", d.balanceOf("cat"))
 	require.NoError(t, d.ready())
 	require.Contains(t, d.mirrored("cat"), "the mirror has a gap")
 	d.rebuildMirror()
+
+	// The checkpoints now have the partition's new offset, so another restart repeats nothing.
+	startFirst, startSecond := d.kill("taskmanager-1"), d.kill("taskmanager-2")
+	startFirst()
+	startSecond()
+	require.Equal(t, "4421", d.balanceOf("cat"))
 }
 
 // testLostRecordsWithDeletion is like testLostRecords, but deletes the remaining requests before
-// the workers start again. The job then has nothing to run twice.
+// the workers start again. A job in Flink's application mode needs this step.
 func testLostRecordsWithDeletion(t *testing.T, d *deployment, names module.Module) {
 	d.call(conformance.To("Open", "fay", 100).With("open-fay"))
 	require.Equal(t, "101", d.call(conformance.On("Account", "fay", "Deposit", 1)))
@@ -138,6 +143,7 @@ func testLostRecordsWithDeletion(t *testing.T, d *deployment, names module.Modul
 	startFirst()
 	startSecond()
 	require.NoError(t, d.ready())
+	d.call(conformance.On("Account", "fay", "Balance").With("read-fay"))
 	require.Equal(t, "401", d.balanceOf("fay"))
 	d.rebuildMirror()
 }
