@@ -68,7 +68,7 @@ func TestDifferences(t *testing.T) {
 		"set_order":           {"[8,1]", "[1,8]"},
 		"key_of_sort":         {"[2,2,1]", "[1,2,2]"},
 		"text_of_exception":   {`"[1, 2]"`, `"[1]"`},
-		"nan_in_container":    {"true", "false"},
+		"nan_in_container":    {"[true,true,true]", "[false,false,false]"},
 		"last_digit":          {"true", "true"},
 		"time_of_request":     {"", "true"},
 		"limit":               {"-1", "LimitExceeded: "},

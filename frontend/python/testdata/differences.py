@@ -1,6 +1,7 @@
 """A function for each row of the table of differences in docs/reference/python.md."""
 
 import math
+from dataclasses import dataclass
 from datetime import datetime
 
 TIMES = 1
@@ -39,8 +40,14 @@ def text_of_exception():
     return str(e)
 
 
+@dataclass(order=True)
+class Reading:
+    value: float
+
+
 def nan_in_container():
-    return [math.nan] == [math.nan]
+    reading = Reading(math.nan)
+    return [[math.nan] == [math.nan], reading <= reading, reading >= reading]
 
 
 def last_digit():

@@ -1,4 +1,4 @@
-// This file tests the list of changed transactions and outside functions.
+// This file tests the texts of a report: the list of changed functions, and the reason of a refusal.
 
 package upgrade
 
@@ -33,4 +33,18 @@ func TestChangedCalls(t *testing.T) {
 	}
 	report := Compare(Of(compile()), compile("11", "12", "22", "23", "n := 1; _ = n", "k := 1; log.Print(k); _ = k", "is old", "is\n// new"))
 	require.Equal(t, []string{"bank.Charge", "J.add (p.go:6)"}, report.Changed)
+}
+
+// TestRefusalOfCodeThatNoLongerFits renames a field of a declared type. The waiting process needs
+// its old code, and old code shares its declared types with the new version.
+func TestRefusalOfCodeThatNoLongerFits(t *testing.T) {
+	p := compileEdits(t, []edit{{
+		body:    "j.charge(1); WAIT; x := pair{left: n}; j.ship(x.left) }\ntype pair struct{ left int",
+		replace: pastAnd("left", "first", "j.ship(x", "j.ship(1 + x"),
+	}})
+	waits := Compare(Of(p[0]), follow(t, Of(p[0]), p[1])).Waits
+	asleep := waits[2] // The process has not begun, is past the charge, or sleeps.
+	require.Equal(t, Refused, asleep.Verdict)
+	require.Contains(t, asleep.Why, "no longer fits the program's types")
+	require.Contains(t, asleep.Why, "undo that change until its processes have ended")
 }
