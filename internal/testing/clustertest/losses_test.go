@@ -105,8 +105,7 @@ func testLostRecords(t *testing.T, d *deployment, _ module.Module) {
 	require.Equal(t, "421", d.call(conformance.On("Account", "cat", "Deposit", 300)))
 
 	goBack()
-	// A request with an id goes to another topic. Its response shows that the tasks have started.
-	d.call(conformance.On("Account", "cat", "Balance").With("read-cat"))
+	require.NoError(t, d.ready())
 	// The next two requests get the offsets of the lost ones, and follow the kept deposit of 1.
 	require.Equal(t, "4421", d.call(conformance.On("Account", "cat", "Deposit", 4000)))
 	require.Equal(t, "4421", d.balanceOf("cat"))
@@ -143,7 +142,6 @@ func testLostRecordsWithDeletion(t *testing.T, d *deployment, names module.Modul
 	startFirst()
 	startSecond()
 	require.NoError(t, d.ready())
-	d.call(conformance.On("Account", "fay", "Balance").With("read-fay"))
 	require.Equal(t, "401", d.balanceOf("fay"))
 	d.rebuildMirror()
 }

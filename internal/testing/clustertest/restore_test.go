@@ -33,6 +33,9 @@ func TestStateFunRecovers(t *testing.T) {
 	d.call(conformance.To("Open", "ann", 100).With("open-ann"))
 	d.call(conformance.To("NewNumbered", -3, "three"))
 	d.call(conformance.To("NewRegister", "é/𝄞"+strings.Repeat("x", 200), "", 1))
+	for range 8 { // The savepoint's offset in this partition is beyond what another Kafka gets.
+		d.call(balance)
+	}
 	require.NoError(t, d.rescale(1))
 	_, savepoint, err := d.operate(api.Operation{Name: "savepoint"})
 	require.NoError(t, err)
@@ -132,6 +135,13 @@ func TestStateFunRecovers(t *testing.T) {
 		require.NoError(t, err)
 		other.checkMirror("Numbered")
 		other.checkMirror("Register")
+
+		// The new requests have offsets that the savepoint includes, but they are newer than the
+		// savepoint, so a second restore runs them again.
+		require.Equal(t, "110", other.call(conformance.On("Account", "ann", "Deposit", 3)))
+		_, _, err = other.operate(api.Operation{Name: "restore", Location: savepoint})
+		require.NoError(t, err)
+		require.Equal(t, "110", other.call(balance))
 	})
 }
 

@@ -1,4 +1,6 @@
 import java.lang.reflect.Field;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,19 +32,25 @@ import org.apache.kafka.common.TopicPartition;
  * when the client asks a broker that does not know yet that it is no longer the leader.
  *
  * <p>The offset alone does not identify a request that has run, because Kafka gives the offsets of
- * lost records to new ones. So a record is skipped if it is at or below the job's offset, and also
- * not newer than everything that the job can have read. For example, the job has read up to offset
- * 9, and the brokers come back with the offsets 0 to 4. The source skips these five records. The
- * next request gets the offset 5. It was written after this task started, so it runs.
+ * lost records to new ones. So the source also keeps, for each partition, the newest timestamp that
+ * it has read. The invariant is that a request which has run is beyond neither the job's offset nor
+ * this timestamp, and the source skips exactly those records. For example, the job has read up to
+ * offset 9, which was written at noon, and the brokers come back with the offsets 0 to 4. The source
+ * skips these five records. The next request gets the offset 5, but is newer than noon, so it runs.
+ * For the same reason, all requests run if a savepoint is restored on a new Kafka cluster.
  *
- * <p>A record beyond the job's offset is never skipped, so clocks matter only after such an event.
- * The source adds nothing to checkpoints, so jobs with and without it read each other's savepoints.
+ * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
+ * this class drops such offsets. If the timestamps had a union state of their own, such a job would
+ * keep that state, and multiply it by the parallelism at each restart.
  */
 class RequestSource<T> extends FlinkKafkaConsumer<T> {
   private static final long serialVersionUID = 1;
 
-  /** The time at which this task started. The restored checkpoint includes no later record. */
-  private transient long started;
+  /** Ends the name of a made-up topic. Kafka allows no "#" in the name of a real topic. */
+  private static final String TIMESTAMPS = "#timestamps-v1";
+
+  /** The newest timestamp that the job has read, for each partition of a real topic. */
+  private transient Map<KafkaTopicPartition, Long> newest;
 
   /** Takes the settings of StateFun's source, which has no getters for them. */
   RequestSource(FlinkKafkaConsumer<T> original) {
@@ -68,9 +76,21 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
     }
   }
 
+  /** Takes the timestamps out of the restored offsets, which cover the partitions of all tasks. */
   @Override
   public void open(Configuration configuration) throws Exception {
-    started = System.currentTimeMillis();
+    newest = new HashMap<>();
+    Map<KafkaTopicPartition, Long> restored =
+        field(FlinkKafkaConsumerBase.class, "restoredState", this);
+    if (restored != null) {
+      for (KafkaTopicPartition entry : new ArrayList<>(restored.keySet())) {
+        if (entry.getTopic().endsWith(TIMESTAMPS)) {
+          String topic = entry.getTopic().replace(TIMESTAMPS, "");
+          newest.put(new KafkaTopicPartition(topic, entry.getPartition()), restored.get(entry));
+          restored.remove(entry);
+        }
+      }
+    }
     super.open(configuration);
   }
 
@@ -99,54 +119,54 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
         task.getMetricGroup(),
         metrics,
         useMetrics) {
-      /** For each partition, a time that no record which the job has read is newer than. */
-      private final Map<TopicPartition, Long> readUntil = new HashMap<>();
-
-      private final Set<TopicPartition> reported = new HashSet<>();
+      private final Set<KafkaTopicPartition> reported = new HashSet<>();
 
       @Override
       protected void partitionConsumerRecordsHandler(
           List<ConsumerRecord<byte[], byte[]>> records,
           KafkaTopicPartitionState<T, TopicPartition> state)
           throws Exception {
-        if (records.isEmpty()) {
-          return;
+        KafkaTopicPartition partition = state.getKafkaTopicPartition();
+        for (ConsumerRecord<byte[], byte[]> record : records) {
+          synchronized (checkpointLock) { // A checkpoint gets both the offset and the timestamp.
+            long timestamp = newest.getOrDefault(partition, Long.MIN_VALUE);
+            boolean mayHaveRun =
+                record.offset() <= state.getOffset() && record.timestamp() <= timestamp;
+            if (mayHaveRun) {
+              report(partition, state.getOffset());
+              continue;
+            }
+            newest.put(partition, Math.max(timestamp, record.timestamp()));
+            super.partitionConsumerRecordsHandler(Collections.singletonList(record), state);
+          }
         }
-        TopicPartition partition = state.getKafkaPartitionHandle();
-        long until = readUntil.getOrDefault(partition, started);
-
-        // The records that follow a new record are new too, whatever their times are.
-        int skipped = 0;
-        while (skipped < records.size() && mayHaveRun(records.get(skipped), state, until)) {
-          skipped++;
-        }
-        if (skipped > 0) {
-          report(partition, state.getOffset());
-        }
-
-        List<ConsumerRecord<byte[], byte[]>> fresh = records.subList(skipped, records.size());
-        for (ConsumerRecord<byte[], byte[]> record : fresh) {
-          until = Math.max(until, record.timestamp());
-        }
-        readUntil.put(partition, until);
-        super.partitionConsumerRecordsHandler(fresh, state);
       }
 
-      private void report(TopicPartition partition, long offset) {
+      /** Flink calls this method while it holds the checkpoint lock. */
+      @Override
+      public HashMap<KafkaTopicPartition, Long> snapshotCurrentState() {
+        HashMap<KafkaTopicPartition, Long> state = super.snapshotCurrentState();
+        for (KafkaTopicPartition partition : new ArrayList<>(state.keySet())) {
+          if (newest.containsKey(partition)) {
+            String topic = partition.getTopic() + TIMESTAMPS;
+            state.put(
+                new KafkaTopicPartition(topic, partition.getPartition()), newest.get(partition));
+          }
+        }
+        return state;
+      }
+
+      private void report(KafkaTopicPartition partition, long offset) {
         boolean isFirst = reported.add(partition);
         if (isFirst) {
           RequestSource.LOG.warn(
-              "the partition {} no longer reaches the job's offset {}, so Kafka may have lost"
-                  + " requests; the job skips the earlier records",
-              partition,
+              "partition {} of the topic {} no longer reaches the job's offset {}, so Kafka may"
+                  + " have lost requests; the job skips the records that it may have run",
+              partition.getPartition(),
+              partition.getTopic(),
               offset);
         }
       }
     };
-  }
-
-  private static boolean mayHaveRun(
-      ConsumerRecord<?, ?> record, KafkaTopicPartitionState<?, ?> state, long readUntil) {
-    return record.offset() <= state.getOffset() && record.timestamp() <= readUntil;
   }
 }
