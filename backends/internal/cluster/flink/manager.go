@@ -229,6 +229,9 @@ type change struct {
 	// replace does nothing: another server has submitted that job, and may have upgraded the
 	// application.
 	faulty string
+
+	// repeated is set if Flink has forgotten the first job that was submitted for this change.
+	repeated bool
 }
 
 // replace cancels the application's jobs, submits a new one, and waits until it answers. If Flink refuses a new job that differs in state or
@@ -307,7 +310,16 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 		err = m.lost(ctx, fmt.Sprintf("the newest checkpoint %q is truncated", s.From))
 	}
 	// A job that Flink has forgotten is not at fault, and may have the newest checkpoint already.
-	hasFailed := err != nil && ctx.Err() == nil && !errors.Is(err, errNoJob)
+	isForgotten := errors.Is(err, errNoJob)
+	if isForgotten && !c.repeated && ctx.Err() == nil {
+		say("submitting the job again, because Flink has forgotten it")
+		c.parallelism, c.repeated = parallelism, true
+		return m.replace(ctx, c, say)
+	}
+	if isForgotten {
+		return fmt.Errorf("%w, although it was submitted twice: repeat the operation once the job manager stays up", err)
+	}
+	hasFailed := err != nil && ctx.Err() == nil
 	if hasFailed && len(live) > 0 && (c.restore || parallelism != before) {
 		say("going back to the previous job, because " + err.Error())
 		if again := m.replace(ctx, change{parallelism: before}, say); again != nil {

@@ -217,23 +217,48 @@ func TestAForgottenJobIsNotAwaited(t *testing.T) {
 }
 
 func TestAJobIsForgottenWhileItStarts(t *testing.T) {
-	c, ctx := newModel(t), t.Context()
-	require.NoError(t, c.manager("1").Upgrade(ctx, quiet))
-	m := c.manager("1")
-	m.Submit = func(ctx context.Context, s Submission) error {
-		err := c.submit(ctx, s)
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.jobs[1].Tasks.Running = 0
-		c.onCheckpoints = func() { c.jobs = nil }
-		return err
+	// start returns a cluster with a job, and a manager whose next jobs the cluster forgets.
+	start := func(t *testing.T, forgotten int) (*model, *Manager) {
+		c := newModel(t)
+		require.NoError(t, c.manager("1").Upgrade(t.Context(), quiet))
+		m := c.manager("1")
+		m.Submit = func(ctx context.Context, s Submission) error {
+			err := c.submit(ctx, s)
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if forgotten > 0 {
+				forgotten--
+				c.jobs[len(c.jobs)-1].Tasks.Running = 0
+				c.onCheckpoints = func() { c.jobs, c.onCheckpoints = nil, nil }
+			}
+			return err
+		}
+		return c, m
 	}
-	require.ErrorIs(t, m.Rescale(ctx, 2, quiet), errNoJob)
-	require.Empty(t, c.live())
-
-	m.Submit, c.onCheckpoints = c.submit, nil
-	require.NoError(t, m.tend(ctx, true, quiet))
-	require.Equal(t, 2, c.only(t).Parallelism)
+	t.Run("upgrade", func(t *testing.T) {
+		c, m := start(t, 1)
+		m.Version = "2"
+		require.NoError(t, m.Upgrade(t.Context(), quiet))
+		require.Equal(t, m.jobName(), c.only(t).Name)
+	})
+	t.Run("rescale", func(t *testing.T) {
+		c, m := start(t, 1)
+		require.NoError(t, m.Rescale(t.Context(), 2, quiet))
+		require.Equal(t, 2, c.only(t).Parallelism)
+	})
+	t.Run("restore", func(t *testing.T) {
+		c, m := start(t, 1)
+		require.NoError(t, m.Restore(t.Context(), "s3://bucket/savepoint", 0, quiet))
+		require.Equal(t, "s3://bucket/savepoint", c.only(t).From)
+		require.True(t, m.restored)
+	})
+	t.Run("twice", func(t *testing.T) {
+		c, m := start(t, 2)
+		require.ErrorContains(t, m.Rescale(t.Context(), 2, quiet), "submitted twice")
+		require.Empty(t, c.live())
+		require.NoError(t, m.tend(t.Context(), true, quiet))
+		require.Equal(t, 2, c.only(t).Parallelism)
+	})
 }
 
 func TestNoSecondJob(t *testing.T) {
