@@ -136,7 +136,11 @@ func (m *Manager) Upgrade(ctx context.Context, say Progress) error {
 				return err
 			}
 			if wanted == 0 || wanted == d.parallelism() {
-				return m.await(ctx, true, say)
+				err = m.await(ctx, true, say)
+				if !errors.Is(err, errNoJob) || ctx.Err() != nil {
+					return err
+				}
+				wanted = d.parallelism() // Flink has forgotten the job.
 			}
 		}
 		return m.replace(ctx, change{parallelism: wanted, own: true}, say)
@@ -232,6 +236,9 @@ type change struct {
 
 	// repeated is set if Flink has forgotten the first job that was submitted for this change.
 	repeated bool
+
+	// former is the parallelism of the job that the first attempt has canceled, or 0.
+	former int
 }
 
 // replace cancels the application's jobs, submits a new one, and waits until it answers. If Flink refuses a new job that differs in state or
@@ -309,20 +316,24 @@ func (m *Manager) replace(ctx context.Context, c change, say Progress) error {
 	case err != nil && s.From != "" && s.Claim && strings.HasSuffix(err.Error(), "java.io.EOFException"):
 		err = m.lost(ctx, fmt.Sprintf("the newest checkpoint %q is truncated", s.From))
 	}
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	if c.former == 0 && len(live) > 0 {
+		c.former = before
+	}
 	// A job that Flink has forgotten is not at fault, and may have the newest checkpoint already.
 	isForgotten := errors.Is(err, errNoJob)
-	if isForgotten && !c.repeated && ctx.Err() == nil {
+	switch {
+	case isForgotten && c.repeated:
+		return fmt.Errorf("%w, although it was submitted twice: repeat the operation once the job manager stays up", err)
+	case isForgotten:
 		say("submitting the job again, because Flink has forgotten it")
 		c.parallelism, c.repeated = parallelism, true
 		return m.replace(ctx, c, say)
-	}
-	if isForgotten {
-		return fmt.Errorf("%w, although it was submitted twice: repeat the operation once the job manager stays up", err)
-	}
-	hasFailed := err != nil && ctx.Err() == nil
-	if hasFailed && len(live) > 0 && (c.restore || parallelism != before) {
+	case c.former != 0 && (c.restore || parallelism != c.former):
 		say("going back to the previous job, because " + err.Error())
-		if again := m.replace(ctx, change{parallelism: before}, say); again != nil {
+		if again := m.replace(ctx, change{parallelism: c.former}, say); again != nil {
 			return errors.Join(err, again)
 		}
 		return fmt.Errorf("the new job has not started, and the previous one runs again: %w", err)
@@ -433,8 +444,11 @@ func (m *Manager) await(ctx context.Context, own bool, say Progress) error {
 		job, err = m.job(ctx)
 		// A job manager without high availability forgets its jobs when it restarts. Waiting for
 		// such a job would only delay its replacement.
-		isForgotten := wasListed && errors.Is(err, errNoJob)
-		if job.ended() || isForgotten {
+		isUnlisted := errors.Is(err, errNoJob) || errors.Is(err, ErrNoState)
+		if wasListed && isUnlisted {
+			return errNoJob
+		}
+		if job.ended() {
 			return err
 		}
 		if job.ID != "" {

@@ -252,6 +252,41 @@ func TestAJobIsForgottenWhileItStarts(t *testing.T) {
 		require.Equal(t, "s3://bucket/savepoint", c.only(t).From)
 		require.True(t, m.restored)
 	})
+	t.Run("start of a server whose job exists", func(t *testing.T) {
+		c, m := start(t, 0)
+		first := c.only(t)
+		c.jobs[0].Tasks.Running = 0
+		c.onCheckpoints = func() { c.jobs, c.onCheckpoints = nil, nil }
+		require.NoError(t, m.Upgrade(t.Context(), quiet))
+		require.NotEqual(t, first.ID, c.only(t).ID)
+	})
+	t.Run("restore without a checkpoint", func(t *testing.T) {
+		c, m := start(t, 1)
+		submit := m.Submit
+		m.Submit = func(ctx context.Context, s Submission) error {
+			m.Submit = submit
+			err := submit(ctx, s)
+			files, _ := filepath.Glob(filepath.Join(c.dir, "*", "chk-1", "_metadata"))
+			for _, file := range files {
+				require.NoError(t, os.Truncate(file, 0))
+			}
+			return err
+		}
+		require.NoError(t, m.Restore(t.Context(), "s3://bucket/savepoint", 0, quiet))
+		require.Equal(t, "s3://bucket/savepoint", c.only(t).From)
+	})
+	t.Run("and then refused", func(t *testing.T) {
+		c, m := start(t, 1)
+		submit := m.Submit
+		m.Submit = func(ctx context.Context, s Submission) error {
+			if len(c.jobs) == 0 && s.Parallelism == 2 {
+				return errors.New("refused")
+			}
+			return submit(ctx, s)
+		}
+		require.ErrorContains(t, m.Rescale(t.Context(), 2, quiet), "the previous one runs again")
+		require.Equal(t, 1, c.only(t).Parallelism)
+	})
 	t.Run("twice", func(t *testing.T) {
 		c, m := start(t, 2)
 		require.ErrorContains(t, m.Rescale(t.Context(), 2, quiet), "submitted twice")

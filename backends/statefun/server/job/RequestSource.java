@@ -34,10 +34,10 @@ import org.apache.kafka.common.TopicPartition;
  * <p>The offset alone does not identify a request that has run, because Kafka gives the offsets of
  * lost records to new ones. So the source also keeps, for each partition, the newest timestamp that
  * it has read. The invariant is that a request which has run is beyond neither the job's offset nor
- * this timestamp, and the source skips exactly those records. For example, the job has read up to
- * offset 9, which was written at noon, and the brokers come back with the offsets 0 to 4. The source
- * skips these five records. The next request gets the offset 5, but is newer than noon, so it runs.
- * For the same reason, all requests run if a savepoint is restored on a new Kafka cluster.
+ * this timestamp. The source skips each record that is beyond neither. For example, the job has read
+ * up to offset 9, which was written at noon, and the brokers come back with the offsets 0 to 4. The
+ * source skips these five records. The next request gets the offset 5, but is newer than noon, so it
+ * runs. So do the first requests on a new Kafka cluster, after a savepoint is restored there.
  *
  * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
  * this class drops such offsets. If the timestamps had a union state of their own, such a job would
@@ -92,6 +92,19 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       }
     }
     super.open(configuration);
+
+    // Until the fetcher exists, checkpoints store the offsets at which it will start.
+    addTimestamps(field(FlinkKafkaConsumerBase.class, "subscribedPartitionsToStartOffsets", this));
+  }
+
+  /** Adds the made-up partitions for the partitions that offsets has. */
+  private void addTimestamps(Map<KafkaTopicPartition, Long> offsets) {
+    for (KafkaTopicPartition partition : new ArrayList<>(offsets.keySet())) {
+      if (newest.containsKey(partition)) {
+        String topic = partition.getTopic() + TIMESTAMPS;
+        offsets.put(new KafkaTopicPartition(topic, partition.getPartition()), newest.get(partition));
+      }
+    }
   }
 
   @Override
@@ -104,10 +117,12 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       MetricGroup metrics,
       boolean useMetrics)
       throws Exception {
+    Map<KafkaTopicPartition, Long> realOffsets = new HashMap<>(offsets);
+    realOffsets.keySet().removeIf(partition -> partition.getTopic().endsWith(TIMESTAMPS));
     adjustAutoCommitConfig(properties, commitMode);
     return new KafkaFetcher<T>(
         output,
-        offsets,
+        realOffsets,
         watermarks,
         task.getProcessingTimeService(),
         task.getExecutionConfig().getAutoWatermarkInterval(),
@@ -146,13 +161,7 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       @Override
       public HashMap<KafkaTopicPartition, Long> snapshotCurrentState() {
         HashMap<KafkaTopicPartition, Long> state = super.snapshotCurrentState();
-        for (KafkaTopicPartition partition : new ArrayList<>(state.keySet())) {
-          if (newest.containsKey(partition)) {
-            String topic = partition.getTopic() + TIMESTAMPS;
-            state.put(
-                new KafkaTopicPartition(topic, partition.getPartition()), newest.get(partition));
-          }
-        }
+        addTimestamps(state);
         return state;
       }
 
