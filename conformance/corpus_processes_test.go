@@ -67,8 +67,21 @@ func TestProcessCorpus(t *testing.T) {
 	if sample.Update() {
 		writeCorpusFile(t, processCorpusFile, all, expected, comments)
 	}
-	accepted := slices.DeleteFunc(all, func(p corpusProgram) bool { return expected[p.path] != "same" })
-	assert.GreaterOrEqual(t, len(accepted), acceptedProcesses, "too many programs are refused")
+	assert.GreaterOrEqual(t, countAccepted(t, all, expected), acceptedProcesses, "too many programs are refused")
+}
+
+// countAccepted counts the programs of the corpus whose verdict is "same". It includes the files
+// that the folder of Go's tests lacks, because that folder may be from an older release of Go.
+func countAccepted(t *testing.T, all []corpusProgram, verdicts map[string]string) (count int) {
+	for name, verdict := range verdicts {
+		isInCorpus := slices.ContainsFunc(all, func(p corpusProgram) bool { return p.path == name })
+		_, err := os.Stat(filepath.Join(goTests(t), name))
+		isLacking := strings.HasSuffix(name, ".go") && os.IsNotExist(err)
+		if verdict == "same" && (isInCorpus || isLacking) {
+			count++
+		}
+	}
+	return count
 }
 
 var (
