@@ -128,20 +128,21 @@ func TestStateFunRecovers(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, steps, "Kafka no longer knows the producer")
 		require.Equal(t, "100", other.call(balance))
+
+		// This request has an offset that the savepoint includes, but it is newer than the
+		// savepoint, so a second restore runs it again.
+		require.Equal(t, "103", other.call(conformance.On("Account", "ann", "Deposit", 3)))
+		_, _, err = other.operate(api.Operation{Name: "restore", Location: savepoint})
+		require.NoError(t, err)
+		require.Equal(t, "103", other.call(balance))
+
 		other.call(conformance.On("Account", "ann", "Deposit", 7).With("deposit-again"))
 		require.NoError(t, other.rescale(1))
-		require.Equal(t, "107", other.call(balance))
+		require.Equal(t, "110", other.call(balance))
 		_, _, err = other.operate(api.Operation{Name: "mirror", Location: t.TempDir()}) // the new topics do not name the other entities
 		require.NoError(t, err)
 		other.checkMirror("Numbered")
 		other.checkMirror("Register")
-
-		// The new requests have offsets that the savepoint includes, but they are newer than the
-		// savepoint, so a second restore runs them again.
-		require.Equal(t, "110", other.call(conformance.On("Account", "ann", "Deposit", 3)))
-		_, _, err = other.operate(api.Operation{Name: "restore", Location: savepoint})
-		require.NoError(t, err)
-		require.Equal(t, "110", other.call(balance))
 	})
 }
 
