@@ -34,10 +34,11 @@ import org.apache.kafka.common.TopicPartition;
  * <p>The offset alone does not identify a request that has run, because Kafka gives the offsets of
  * lost records to new ones. So the source also keeps, for each partition, the newest timestamp that
  * it has read. The invariant is that a request which has run is beyond neither the job's offset nor
- * this timestamp. The source skips each record that is beyond neither. For example, the job has read
- * up to offset 9, which was written at noon, and the brokers come back with the offsets 0 to 4. The
- * source skips these five records. The next request gets the offset 5, but is newer than noon, so it
- * runs. So do the first requests on a new Kafka cluster, after a savepoint is restored there.
+ * this timestamp. The source skips each record that is beyond neither. For example, the job has
+ * read up to offset 9, which was written at noon, and the brokers come back with the offsets 0 to
+ * 4. The source skips these five records. The next request gets the offset 5, but is newer than
+ * noon, so it runs. So do the first requests on a new Kafka cluster, after a savepoint is restored
+ * there.
  *
  * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
  * this class drops such offsets. If the timestamps had a union state of their own, such a job would

@@ -14,8 +14,8 @@ import org.rocksdb.DBOptions;
 
 /**
  * Builds StateFun's job with two changes: a {@link RequestSource} reads the requests, and RocksDB
- * gets an option for which Flink 1.16 has no setting. StateFun builds its job in an instance of this
- * class, which passes the finished job to the cluster's environment.
+ * gets an option for which Flink 1.16 has no setting. StateFun builds its job in an instance of
+ * this class, which passes the finished job to the cluster's environment.
  */
 public class SfcJob extends StreamExecutionEnvironment {
   private final StreamExecutionEnvironment cluster;
