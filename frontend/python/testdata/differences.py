@@ -46,8 +46,8 @@ class Reading:
 
 
 def nan_in_container():
-    reading = Reading(math.nan)
-    return [[math.nan] == [math.nan], reading <= reading, reading >= reading]
+    reading = same = Reading(math.nan)
+    return [[math.nan] == [math.nan], reading <= same, reading >= same]
 
 
 def last_digit():
