@@ -26,7 +26,7 @@ const (
 
 // jarRevision is part of the job's version. Raise it after a change of the classes that running
 // jobs need too, so that managing servers replace those jobs.
-const jarRevision = 1
+const jarRevision = 2
 
 // jarOf returns a jar file with the main class and a module. StateFun's own classes are on the cluster's class path.
 func jarOf(yaml string) ([]byte, error) {

@@ -143,6 +143,20 @@ func TestStateFunRecovers(t *testing.T) {
 		require.NoError(t, err)
 		other.checkMirror("Numbered")
 		other.checkMirror("Register")
+
+		// The deposit of 3 runs again also after its partition has grown beyond the savepoint's
+		// offset. The deposit of 7 has an id and takes another topic, so a read can overtake it.
+		for range 12 {
+			other.call(balance)
+		}
+		_, _, err = other.operate(api.Operation{Name: "restore", Location: savepoint})
+		require.NoError(t, err)
+		got := other.call(balance)
+		for try := 0; got == "103" && try < 60; try++ {
+			time.Sleep(time.Second)
+			got = other.call(balance)
+		}
+		require.Equal(t, "110", got)
 	})
 }
 

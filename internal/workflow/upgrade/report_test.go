@@ -1,4 +1,5 @@
-// This file tests the texts of a report: the list of changed functions, and the reason of a refusal.
+// This file tests the texts of a report: the list of changed functions, and the reason of a
+// refusal.
 
 package upgrade
 

@@ -1,4 +1,5 @@
 import java.lang.reflect.Field;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -21,7 +22,11 @@ import org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicPartition
 import org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicPartitionState;
 import org.apache.flink.streaming.connectors.kafka.internals.KafkaTopicsDescriptor;
 import org.apache.flink.util.SerializedValue;
+import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
+import org.apache.kafka.common.PartitionInfo;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -39,6 +44,12 @@ import org.apache.kafka.common.TopicPartition;
  * 4. The source skips these five records. The next request gets the offset 5, but is newer than
  * noon, so it runs. So do the first requests on a new Kafka cluster, after a savepoint is restored
  * there.
+ *
+ * <p>New requests may have filled the partition beyond the job's offset before the job starts, so
+ * that Kafka's client notices nothing. The source therefore starts after the last record that is
+ * beyond neither the offset nor the timestamp. If the example's partition has grown to offset 12 by
+ * then, the source starts at offset 5. In an intact partition, that last record is the one at the
+ * job's offset.
  *
  * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
  * this class drops such offsets. If the timestamps had a union state of their own, such a job would
@@ -108,6 +119,78 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
     }
   }
 
+  /** Lowers each offset to that of the partition's last record that the job may have run. */
+  private void rewind(Map<KafkaTopicPartition, Long> offsets) {
+    Properties settings = new Properties();
+    settings.putAll(properties);
+    settings.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+    try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+      for (Map.Entry<KafkaTopicPartition, Long> entry : offsets.entrySet()) {
+        Long timestamp = newest.get(entry.getKey());
+        if (timestamp == null) {
+          continue; // The job has read nothing from the partition.
+        }
+        TopicPartition partition =
+            new TopicPartition(entry.getKey().getTopic(), entry.getKey().getPartition());
+        long offset = lastThatMayHaveRun(consumer, partition, entry.getValue(), timestamp);
+        if (offset != entry.getValue()) {
+          LOG.warn(
+              "partition {} of the topic {} has new requests up to the job's offset {}, so Kafka"
+                  + " may have lost requests; the job continues at offset {}",
+              partition.partition(),
+              partition.topic(),
+              entry.getValue(),
+              offset + 1);
+          entry.setValue(offset);
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns the offset of the last record that is beyond neither offset nor timestamp.
+   *
+   * <p>If the partition does not reach offset, the result is offset. The broker may only lag
+   * behind, so its missing records prove nothing.
+   */
+  private static long lastThatMayHaveRun(
+      KafkaConsumer<byte[], byte[]> consumer,
+      TopicPartition partition,
+      long offset,
+      long timestamp) {
+    // A new Kafka cluster may have fewer partitions, and the client would wait for a missing one.
+    List<PartitionInfo> existing = consumer.partitionsFor(partition.topic());
+    boolean exists = existing != null && partition.partition() < existing.size();
+    long later = timestamp + 1;
+    boolean canSearch = later >= 0; // Kafka finds no negative time, and the sum may overflow.
+    if (!exists || !canSearch) {
+      return offset;
+    }
+    OffsetAndTimestamp firstLater =
+        consumer.offsetsForTimes(Collections.singletonMap(partition, later)).get(partition);
+    if (firstLater == null || firstLater.offset() > offset) {
+      return offset;
+    }
+    List<TopicPartition> only = Collections.singletonList(partition);
+    if (consumer.endOffsets(only).get(partition) <= offset) {
+      return offset;
+    }
+
+    // An intact partition can have a later timestamp too: in an aborted transaction, or in a record
+    // that a job without this class has read. So only the records themselves can tell.
+    long last = firstLater.offset() - 1;
+    consumer.assign(only);
+    consumer.seek(partition, firstLater.offset());
+    while (consumer.position(partition) <= offset) {
+      for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
+        if (record.offset() <= offset && record.timestamp() <= timestamp) {
+          last = record.offset();
+        }
+      }
+    }
+    return last;
+  }
+
   @Override
   protected AbstractFetcher<T, ?> createFetcher(
       SourceContext<T> output,
@@ -120,6 +203,7 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       throws Exception {
     Map<KafkaTopicPartition, Long> realOffsets = new HashMap<>(offsets);
     realOffsets.keySet().removeIf(partition -> partition.getTopic().endsWith(TIMESTAMPS));
+    rewind(realOffsets);
     adjustAutoCommitConfig(properties, commitMode);
     return new KafkaFetcher<T>(
         output,
