@@ -25,8 +25,7 @@ import org.apache.flink.util.SerializedValue;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.clients.consumer.OffsetAndTimestamp;
-import org.apache.kafka.common.PartitionInfo;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -43,13 +42,13 @@ import org.apache.kafka.common.TopicPartition;
  * read up to offset 9, which was written at noon, and the brokers come back with the offsets 0 to
  * 4. The source skips these five records. The next request gets the offset 5, but is newer than
  * noon, so it runs. So do the first requests on a new Kafka cluster, after a savepoint is restored
- * there.
+ * there. The invariant does not cover a request that ran in a job without this class, and whose
+ * timestamp is later than all that this class has read since.
  *
- * <p>New requests may have filled the partition beyond the job's offset before the job starts, so
- * that Kafka's client notices nothing. The source therefore starts after the last record that is
- * beyond neither the offset nor the timestamp. If the example's partition has grown to offset 12 by
- * then, the source starts at offset 5. In an intact partition, that last record is the one at the
- * job's offset.
+ * <p>Kafka's client notices no loss if new requests have filled the partition up to the job's
+ * offset before the job starts. So the source first looks for the job's last request at that
+ * offset. Unless the source finds the request, it reads the partition from its start. That is safe
+ * in an intact partition too, because the source skips the records that have run.
  *
  * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
  * this class drops such offsets. If the timestamps had a union state of their own, such a job would
@@ -60,6 +59,9 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
 
   /** Ends the name of a made-up topic. Kafka allows no "#" in the name of a real topic. */
   private static final String TIMESTAMPS = "#timestamps-v1";
+
+  /** Limits the search for the last requests, which a partition without a leader would block. */
+  private static final Duration SEARCH_TIME = Duration.ofSeconds(30);
 
   /** The newest timestamp that the job has read, for each partition of a real topic. */
   private transient Map<KafkaTopicPartition, Long> newest;
@@ -114,81 +116,59 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
     for (KafkaTopicPartition partition : new ArrayList<>(offsets.keySet())) {
       if (newest.containsKey(partition)) {
         String topic = partition.getTopic() + TIMESTAMPS;
-        offsets.put(new KafkaTopicPartition(topic, partition.getPartition()), newest.get(partition));
-      }
-    }
-  }
-
-  /** Lowers each offset to that of the partition's last record that the job may have run. */
-  private void rewind(Map<KafkaTopicPartition, Long> offsets) {
-    Properties settings = new Properties();
-    settings.putAll(properties);
-    settings.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
-    try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
-      for (Map.Entry<KafkaTopicPartition, Long> entry : offsets.entrySet()) {
-        Long timestamp = newest.get(entry.getKey());
-        if (timestamp == null) {
-          continue; // The job has read nothing from the partition.
-        }
-        TopicPartition partition =
-            new TopicPartition(entry.getKey().getTopic(), entry.getKey().getPartition());
-        long offset = lastThatMayHaveRun(consumer, partition, entry.getValue(), timestamp);
-        if (offset != entry.getValue()) {
-          LOG.warn(
-              "partition {} of the topic {} has new requests up to the job's offset {}, so Kafka"
-                  + " may have lost requests; the job continues at offset {}",
-              partition.partition(),
-              partition.topic(),
-              entry.getValue(),
-              offset + 1);
-          entry.setValue(offset);
-        }
+        KafkaTopicPartition madeUp = new KafkaTopicPartition(topic, partition.getPartition());
+        offsets.put(madeUp, newest.get(partition));
       }
     }
   }
 
   /**
-   * Returns the offset of the last record that is beyond neither offset nor timestamp.
-   *
-   * <p>If the partition does not reach offset, the result is offset. The broker may only lag
-   * behind, so its missing records prove nothing.
+   * Returns those of the job's offsets at which the job's last request was not found. It leaves out
+   * the partitions without a timestamp, because the source could skip none of their records.
    */
-  private static long lastThatMayHaveRun(
-      KafkaConsumer<byte[], byte[]> consumer,
-      TopicPartition partition,
-      long offset,
-      long timestamp) {
-    // A new Kafka cluster may have fewer partitions, and the client would wait for a missing one.
-    List<PartitionInfo> existing = consumer.partitionsFor(partition.topic());
-    boolean exists = existing != null && partition.partition() < existing.size();
-    long later = timestamp + 1;
-    boolean canSearch = later >= 0; // Kafka finds no negative time, and the sum may overflow.
-    if (!exists || !canSearch) {
-      return offset;
-    }
-    OffsetAndTimestamp firstLater =
-        consumer.offsetsForTimes(Collections.singletonMap(partition, later)).get(partition);
-    if (firstLater == null || firstLater.offset() > offset) {
-      return offset;
-    }
-    List<TopicPartition> only = Collections.singletonList(partition);
-    if (consumer.endOffsets(only).get(partition) <= offset) {
-      return offset;
+  private Map<KafkaTopicPartition, Long> unconfirmed(Map<KafkaTopicPartition, Long> offsets) {
+    Map<KafkaTopicPartition, Long> unconfirmed = new HashMap<>(offsets);
+    unconfirmed.keySet().retainAll(newest.keySet());
+    Map<TopicPartition, KafkaTopicPartition> pending = new HashMap<>();
+    for (KafkaTopicPartition partition : unconfirmed.keySet()) {
+      pending.put(new TopicPartition(partition.getTopic(), partition.getPartition()), partition);
     }
 
-    // An intact partition can have a later timestamp too: in an aborted transaction, or in a record
-    // that a job without this class has read. So only the records themselves can tell.
-    long last = firstLater.offset() - 1;
-    consumer.assign(only);
-    consumer.seek(partition, firstLater.offset());
-    while (consumer.position(partition) <= offset) {
-      for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
-        if (record.offset() <= offset && record.timestamp() <= timestamp) {
-          last = record.offset();
+    Properties settings = new Properties();
+    settings.putAll(properties);
+    settings.setProperty(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, "false");
+    settings.setProperty(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
+    settings.setProperty(ConsumerConfig.FETCH_MAX_WAIT_MS_CONFIG, "10");
+    // An open transaction would hide the records behind it.
+    settings.setProperty(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_uncommitted");
+    try (KafkaConsumer<byte[], byte[]> consumer = new KafkaConsumer<>(settings)) {
+      consumer.assign(pending.keySet());
+      pending.forEach((key, partition) -> consumer.seek(key, offsets.get(partition)));
+      long began = System.nanoTime();
+      while (!pending.isEmpty() && System.nanoTime() - began < SEARCH_TIME.toNanos()) {
+        try {
+          for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(100))) {
+            KafkaTopicPartition partition =
+                pending.remove(new TopicPartition(record.topic(), record.partition()));
+            boolean isFirst = partition != null;
+            if (isFirst && mayHaveRun(record, partition, offsets.get(partition))) {
+              unconfirmed.remove(partition);
+            }
+          }
+        } catch (OffsetOutOfRangeException e) {
+          pending.keySet().removeAll(e.partitions());
         }
+        consumer.assign(pending.keySet()); // The remaining partitions keep their positions.
       }
     }
-    return last;
+    return unconfirmed;
+  }
+
+  /** Reports whether a record is beyond neither the job's offset nor the job's timestamp. */
+  private boolean mayHaveRun(
+      ConsumerRecord<byte[], byte[]> record, KafkaTopicPartition partition, long offset) {
+    long timestamp = newest.getOrDefault(partition, Long.MIN_VALUE);
+    return record.offset() <= offset && record.timestamp() <= timestamp;
   }
 
   @Override
@@ -203,7 +183,11 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       throws Exception {
     Map<KafkaTopicPartition, Long> realOffsets = new HashMap<>(offsets);
     realOffsets.keySet().removeIf(partition -> partition.getTopic().endsWith(TIMESTAMPS));
-    rewind(realOffsets);
+
+    // The fetcher reads these partitions from their start. Until a request of such a partition has
+    // run, the job's offset is the one in this map, and not the fetcher's.
+    Map<KafkaTopicPartition, Long> reread = unconfirmed(realOffsets);
+    reread.keySet().forEach(partition -> realOffsets.put(partition, -1L));
     adjustAutoCommitConfig(properties, commitMode);
     return new KafkaFetcher<T>(
         output,
@@ -229,14 +213,13 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
         KafkaTopicPartition partition = state.getKafkaTopicPartition();
         for (ConsumerRecord<byte[], byte[]> record : records) {
           synchronized (checkpointLock) { // A checkpoint gets both the offset and the timestamp.
-            long timestamp = newest.getOrDefault(partition, Long.MIN_VALUE);
-            boolean mayHaveRun =
-                record.offset() <= state.getOffset() && record.timestamp() <= timestamp;
-            if (mayHaveRun) {
-              report(partition, state.getOffset());
+            long offset = reread.getOrDefault(partition, state.getOffset());
+            if (mayHaveRun(record, partition, offset)) {
+              report(partition, offset);
               continue;
             }
-            newest.put(partition, Math.max(timestamp, record.timestamp()));
+            reread.remove(partition);
+            newest.merge(partition, record.timestamp(), Math::max);
             super.partitionConsumerRecordsHandler(Collections.singletonList(record), state);
           }
         }
@@ -246,6 +229,7 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
       @Override
       public HashMap<KafkaTopicPartition, Long> snapshotCurrentState() {
         HashMap<KafkaTopicPartition, Long> state = super.snapshotCurrentState();
+        state.putAll(reread);
         addTimestamps(state);
         return state;
       }
@@ -254,11 +238,12 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
         boolean isFirst = reported.add(partition);
         if (isFirst) {
           RequestSource.LOG.warn(
-              "partition {} of the topic {} no longer reaches the job's offset {}, so Kafka may"
-                  + " have lost requests; the job skips the records that it may have run",
+              "the job has not found its last request at offset {} of partition {} of the topic"
+                  + " {}, so Kafka may have lost requests; the job reads the partition again, and"
+                  + " skips the records that it may have run",
+              offset,
               partition.getPartition(),
-              partition.getTopic(),
-              offset);
+              partition.getTopic());
         }
       }
     };
