@@ -42,13 +42,16 @@ import org.apache.kafka.common.TopicPartition;
  * read up to offset 9, which was written at noon, and the brokers come back with the offsets 0 to
  * 4. The source skips these five records. The next request gets the offset 5, but is newer than
  * noon, so it runs. So do the first requests on a new Kafka cluster, after a savepoint is restored
- * there. The invariant does not cover a request that ran in a job without this class, and whose
- * timestamp is later than all that this class has read since.
+ * there.
  *
  * <p>Kafka's client notices no loss if new requests have filled the partition up to the job's
  * offset before the job starts. So the source first looks for the job's last request at that
- * offset. Unless the source finds the request, it reads the partition from its start. That is safe
- * in an intact partition too, because the source skips the records that have run.
+ * offset. Unless the source finds the request, it reads the partition from its start. That repeats
+ * nothing in an intact partition either, because the source skips the records that have run.
+ *
+ * <p>The invariant has one exception: a request that ran in a job without this class, and whose
+ * timestamp is later than all that this class has read since. If the source reads such a request
+ * again, it repeats this request and those that follow it.
  *
  * <p>A checkpoint has each timestamp as the offset of a partition of a made-up topic. A job without
  * this class drops such offsets. If the timestamps had a union state of their own, such a job would
@@ -129,6 +132,7 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
   private Map<KafkaTopicPartition, Long> unconfirmed(Map<KafkaTopicPartition, Long> offsets) {
     Map<KafkaTopicPartition, Long> unconfirmed = new HashMap<>(offsets);
     unconfirmed.keySet().retainAll(newest.keySet());
+    unconfirmed.values().removeIf(offset -> offset < 0); // Such an offset names no record.
     Map<TopicPartition, KafkaTopicPartition> pending = new HashMap<>();
     for (KafkaTopicPartition partition : unconfirmed.keySet()) {
       pending.put(new TopicPartition(partition.getTopic(), partition.getPartition()), partition);
@@ -158,6 +162,8 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
         } catch (OffsetOutOfRangeException e) {
           pending.keySet().removeAll(e.partitions());
         }
+        // Kafka sends neither a record nor an error if the partition ends at the job's offset.
+        pending.keySet().removeIf(key -> consumer.currentLag(key).orElse(1) <= 0);
         consumer.assign(pending.keySet()); // The remaining partitions keep their positions.
       }
     }
@@ -218,9 +224,11 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
               report(partition, offset);
               continue;
             }
+            // This call throws for a record without a value. A checkpoint can still follow, and
+            // must then have the job's offset and timestamp from before that record.
+            super.partitionConsumerRecordsHandler(Collections.singletonList(record), state);
             reread.remove(partition);
             newest.merge(partition, record.timestamp(), Math::max);
-            super.partitionConsumerRecordsHandler(Collections.singletonList(record), state);
           }
         }
       }
@@ -238,12 +246,11 @@ class RequestSource<T> extends FlinkKafkaConsumer<T> {
         boolean isFirst = reported.add(partition);
         if (isFirst) {
           RequestSource.LOG.warn(
-              "the job has not found its last request at offset {} of partition {} of the topic"
-                  + " {}, so Kafka may have lost requests; the job reads the partition again, and"
-                  + " skips the records that it may have run",
-              offset,
+              "the job reads partition {} of the topic {} again, because Kafka may have lost"
+                  + " requests; up to offset {}, the job skips the records that it may have run",
               partition.getPartition(),
-              partition.getTopic());
+              partition.getTopic(),
+              offset);
         }
       }
     };
