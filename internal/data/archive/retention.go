@@ -212,14 +212,25 @@ func (c *Catalog) expired(own *Timeline, now Time) (expired []Object, floors []b
 	return expired, floors
 }
 
-// markNeeded marks the objects that restore the history of t for a retention, and returns the oldest whole base among them, if any. The
-// parts of an unfinished base are only needed if t may be uploading it.
-func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.Duration, uploading bool) (oldest base) {
+// markNeeded marks the objects that restore the history of t for a retention, and returns the
+// oldest whole base among them, if any. isForeign says that t is not the caller's timeline. The
+// parts of an unfinished base are only needed in a foreign timeline, which may be uploading them.
+//
+// A base is not old if a recent commit precedes it, whatever a wrong clock has written on the base.
+// In a foreign history, a commit with a time after now counts as recent too. The reason is that now
+// is the [Clock.Trusted] time of the caller, which may lag, and which knows nothing of the jumps in
+// a foreign history. For example, a server commits at 12:10, and then writes a base while its clock
+// is a month behind. After a restore to 12:00, now is 12:00, but the commit of 12:10 must stay.
+//
+// In the caller's own history, a commit from the future does not count, because it would stop all
+// pruning until its time has come. A foreign history cannot grow for that reason: if its writer
+// still runs, that writer prunes it.
+func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.Duration, isForeign bool) (oldest base) {
 	from := now.Add(-retention)
 	history := t.withoutOldSnapshot(t.history(), from)
-	recent := uint64(math.MaxUint64) // a later base is not old, whatever a wrong clock has said
+	recent := uint64(math.MaxUint64) // the first position of a recent commit
 	for _, p := range history {
-		if from < p.From && p.From <= now {
+		if from < p.From && (p.From <= now || isForeign) {
 			recent = min(recent, p.First)
 		}
 	}
@@ -238,7 +249,7 @@ func (t *Timeline) markNeeded(needed map[*Object]bool, now Time, retention time.
 	for _, p := range history {
 		keep := p.last > floor
 		if p.Kind == Base || p.Kind == Part {
-			keep = p.First >= floor && (finished[p.First] || uploading && p.Timeline == t.ID)
+			keep = p.First >= floor && (finished[p.First] || isForeign && p.Timeline == t.ID)
 		}
 		if keep {
 			needed[p.Object] = true

@@ -25,3 +25,24 @@ func TestAPredecessorMayFinishItsBase(t *testing.T) {
 		require.Equal(t, isKept, err == nil, "the successor has begun %v ago", ago)
 	}
 }
+
+// After a restore, the writer's trusted time may be earlier than all commits of the history that
+// the restore has abandoned. A base with a wrong time in that history must not replace the commits.
+func TestAnAbandonedHistoryKeepsCommitsAfterTheTrustedTime(t *testing.T) {
+	s, err := Open(t.TempDir())
+	require.NoError(t, err)
+	root := plant(t, s, Lineage{}, 1, "", 0, 1000)
+	abandoned := plant(t, s, root, 3, "", 0, 1010, 1020, 5)
+	restored := plant(t, s, root, 3, "", 0, 1030)
+	c, err := Load(t.Context(), s)
+	require.NoError(t, err)
+	require.NoError(t, c.Prune(t.Context(), restored.ID(), 995))
+
+	c, err = Load(t.Context(), s)
+	require.NoError(t, err)
+	plan, err := c.Plan(1015, abandoned.ID())
+	require.NoError(t, err)
+	p, err := plan.Replay(t.Context(), func([]byte) error { return nil }, func(int64) {})
+	require.NoError(t, err)
+	require.Equal(t, Time(1010), p.Time)
+}
