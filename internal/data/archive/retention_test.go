@@ -3,6 +3,7 @@
 package archive
 
 import (
+	"io/fs"
 	"testing"
 	"time"
 
@@ -41,6 +42,37 @@ func TestAnAbandonedHistoryKeepsCommitsAfterTheTrustedTime(t *testing.T) {
 	c, err = Load(t.Context(), s)
 	require.NoError(t, err)
 	plan, err := c.Plan(1015, abandoned.ID())
+	require.NoError(t, err)
+	p, err := plan.Replay(t.Context(), func([]byte) error { return nil }, func(int64) {})
+	require.NoError(t, err)
+	require.Equal(t, Time(1010), p.Time)
+}
+
+// A mirror keeps the commits from the future of another mirror. The archive stays bounded all the
+// same, because the other mirror deletes those commits itself.
+func TestOnlyItsOwnMirrorPrunesACommitFromTheFuture(t *testing.T) {
+	s, err := Open(t.TempDir())
+	require.NoError(t, err)
+	wrong := plant(t, s, Lineage{}, 1, "cluster", 1, 1000, 9000, 1010, 1190)
+	other := plant(t, s, Lineage{}, 1, "cluster", 1, 1001, 1191)
+	future := Object{Timeline: wrong.ID(), Kind: Commits, First: 3, Last: 3, From: 9000, To: 9000, Offset: 1}
+	prune := func(writer Lineage) {
+		c, err := Load(t.Context(), s)
+		require.NoError(t, err)
+		require.NoError(t, c.Prune(t.Context(), writer.ID(), 1200))
+	}
+
+	prune(other)
+	_, err = s.Get(t.Context(), future.Name())
+	require.NoError(t, err)
+
+	prune(wrong)
+	_, err = s.Get(t.Context(), future.Name())
+	require.ErrorIs(t, err, fs.ErrNotExist)
+
+	c, err := Load(t.Context(), s)
+	require.NoError(t, err)
+	plan, err := c.Plan(1100, wrong.ID()) // the beginning of the retention
 	require.NoError(t, err)
 	p, err := plan.Replay(t.Context(), func([]byte) error { return nil }, func(int64) {})
 	require.NoError(t, err)
