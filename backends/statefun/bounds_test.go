@@ -7,8 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -37,6 +39,15 @@ func TestClientsCannotStopTheEngine(t *testing.T) {
 	})
 }
 
+// isDisconnect reports whether err means that the server has closed the connection of a request.
+//
+// The HTTP client reads and writes at the same time. If its read notices the end first, the client
+// closes the connection itself, and returns the error of the interrupted write: [net.ErrClosed].
+func isDisconnect(err error) bool {
+	causes := []error{syscall.EPIPE, syscall.ECONNRESET, io.EOF, io.ErrUnexpectedEOF, net.ErrClosed}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
+}
+
 // tryToStop sends requests that need much processor time and memory, and checks that the engine has not restarted.
 func tryToStop(t *testing.T, target *conformance.Process) {
 	service, err := target.Start(t.Context(), conformance.Settings{})
@@ -56,9 +67,8 @@ func tryToStop(t *testing.T, target *conformance.Process) {
 			clients.Go(func() {
 				for {
 					a, err := session.Call(ctx, request(i))
-					disconnected := errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF)
 					switch {
-					case disconnected || a.Code == "Overloaded" || a.Code == "Unavailable":
+					case isDisconnect(err) || a.Code == "Overloaded" || a.Code == "Unavailable":
 						count.Add(1)
 						time.Sleep(time.Second)
 						continue
