@@ -44,7 +44,7 @@ func TestClientsCannotStopTheEngine(t *testing.T) {
 // The HTTP client reads and writes at the same time. If its read notices the end first, the client
 // closes the connection itself, and returns the error of the interrupted write: [net.ErrClosed].
 func isDisconnect(err error) bool {
-	causes := []error{syscall.EPIPE, syscall.ECONNRESET, io.EOF, io.ErrUnexpectedEOF, net.ErrClosed}
+	causes := []error{syscall.EPIPE, syscall.ECONNRESET, io.EOF, net.ErrClosed}
 	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }
 
